@@ -13,7 +13,7 @@ sys.path.append(str(HERE.parent / "system"))
 
 import runner
 from cases import case
-from clock import PROBES, Skip, check, check_duration, now
+from clock import IS_VIRTUAL, PROBES, Skip, check, check_duration, check_unless_stalled, now
 from processes import Node
 from world import Timing, World, side_by_side
 
@@ -167,6 +167,43 @@ def stalled_beside_lost_data(world: World) -> None:
 
     if attempt(world) == 1:
         side_by_side(world, 2, part)
+
+
+# --- For the virtual clock ---
+
+
+@case(seconds=1)
+def tells_clock(world: World) -> None:
+    """Notes its clock."""
+    attempt(world)
+    world.note(f"{'virtual' if IS_VIRTUAL else 'real'}, {len(PROBES)} probes")
+
+
+@case(seconds=1)
+def fails_once(world: World) -> None:
+    """Any stall at all would explain the failure of the first attempt."""
+    check_unless_stalled(attempt(world) > 1, "a turn was dropped", needed=0, after=0)
+
+
+@case(seconds=1, cpu_limit=2)
+def spins(world: World) -> None:
+    """Never waits."""
+    attempt(world)
+    subprocess.run(["sh", "-c", "while :; do :; done"], check=False)
+
+
+@case(seconds=1)
+def hangs(world: World) -> None:
+    """Waits without a deadline."""
+    attempt(world)
+    signal.pause()
+
+
+@case(seconds=1)
+def vanishes(world: World) -> None:
+    """Its process ends with the status 0, before the checks."""
+    attempt(world)
+    os._exit(0)
 
 
 if __name__ == "__main__":

@@ -70,6 +70,11 @@ one() {
     fi
 }
 
+# on_virtual_clock CPU_SECONDS COMMAND...: for a stage of the lane `virtual` that is no set of cases.
+on_virtual_clock() {
+    if [ "${CLOCK:-}" = real ]; then "${@:2}"; else CPU_LIMIT=$1 tests/clock/run "${@:2}"; fi
+}
+
 # programs_in BUILD LIST: prints a list of test programs, which may name the Makefile's variables.
 programs_in() { make -s -C "$logs/$1" --eval "list-programs: ; @echo $2" list-programs; }
 
@@ -146,9 +151,12 @@ judge_stage() {
 
 # run_build NAME: runs build_NAME, and records its output and status.
 run_build() {
-    local TIMEFORMAT="== build $1: %0R s, %0U + %0S s of CPU time"
-    time "build_$1" >"$state/$1.output" 2>&1
+    local TIMEFORMAT="%0R %0U %0S" real user system
+    { time "build_$1" >"$state/$1.output" 2>&1; } 2>"$state/$1.time"
     echo $? >"$state/$1.status"
+    read -r real user system <"$state/$1.time"
+    echo "build $1 $real $((user + system))" >>"$state/times"
+    echo "== build $1: $real s, $((user + system)) s of CPU time"
     touch "$state/$1.built"
 }
 
@@ -179,9 +187,6 @@ has_builds() {
     done
 }
 
-# Protects the timed stages of CI. The quick tier alone keeps its priority, so that it also finishes beside other work.
-lower_priority() { ! has_tier ci || renice -n "$1" -p "$BASHPID" >/dev/null; }
-
 # family_of PID...: prints these processes and their descendants, parents first.
 family_of() {
     local pid children
@@ -193,46 +198,20 @@ family_of() {
     done
 }
 
-# set_cpus LIST PID...: moves these processes and their descendants to those CPUs.
-set_cpus() {
-    local pid children
-    for pid in "${@:2}"; do
-        taskset --all-tasks --cpu-list --pid "$1" "$pid" >/dev/null 2>&1 # it may have ended
-        read -ra children < <(cat /proc/"$pid"/task/*/children 2>/dev/null)
-        set_cpus "$1" "${children[@]}"
-    done
-}
-
-# Keeps the computing processes of CI off the first CPU while a timed stage runs. A host throttles a virtual machine
-# whose CPUs are all busy, in stalls of 0.1 s, and no priority prevents those.
-share_cpus() {
-    has_tier ci || return 0
-    {
-        flock 9
-        if compgen -G "$state/*.timed" >/dev/null; then
-            set_cpus "${cpus#*,}" "${computing[@]}"
-        else
-            set_cpus "$cpus" "${computing[@]}"
-        fi
-    } 9>"$state/cpus.lock"
-}
-
 # run_stage NAME: runs it, stores its counts, and prints its report in one piece.
 run_stage() (
-    local log=$logs/$1.log start=$SECONDS p f s status verdict TIMEFORMAT="%U %S"
-    [ "${lane_of[$1]}" != cpu ] || lower_priority 15
-    [ "${lane_of[$1]}" != timed ] || { touch "$state/$1.timed" && share_cpus; }
+    local log=$logs/$1.log start=$SECONDS p f s status verdict cpu TIMEFORMAT="%U %S"
     { time { has_builds "$1" && "stage_$1"; } >"$log" 2>&1; } 2>"$state/$1.cpu"
     status=$?
-    [ "${lane_of[$1]}" != timed ] || { rm "$state/$1.timed" && share_cpus; }
+    cpu=$(awk '{ print int($1 + $2) }' "$state/$1.cpu")
+    echo "stage $1 $((SECONDS - start)) $cpu" >>"$state/times"
     verdict=$(judge_stage "$1" "$status" "$log")
     [ -z "$verdict" ] || echo "$verdict" >>"$log"
     read -r p f s < <(count "$log")
     echo "$p $f $s" >"$state/$1.count"
     {
         echo "== $1: ${title_of[$1]}"
-        echo "   $p passed, $f failed, $s skipped in $((SECONDS - start)) s," \
-            "$(awk '{ print int($1 + $2) }' "$state/$1.cpu") s of CPU time"
+        echo "   $p passed, $f failed, $s skipped in $((SECONDS - start)) s, $cpu s of CPU time"
         if [ "$f" -gt 0 ]; then
             reasons "$log" | sed 's/^/   ! /'
             tail -n 40 "$log" | sed 's/^/   | /'
@@ -283,6 +262,15 @@ summarize() {
     [ "$failed" -eq 0 ]
 }
 
+# Writes the times of the builds, stages and phases to times.txt, the longest first, and prints those of the phases.
+record_times() {
+    { echo "kind name seconds cpu-seconds" && sort -k 3,3nr "$state/times"; } |
+        awk '{ printf "%-6s %-20s %8s %12s\n", $1, $2, $3, $4 }' >"$logs/times.txt"
+    awk -v file="${logs#"$PWD"/}/times.txt" '
+        $1 == "phase" { phases = phases ", " $2 " " $3 " s"; total += $3 }
+        END { print "== times: " total " s" phases "; see " file }' "$state/times"
+}
+
 # Ends the processes of an interrupted run, because background jobs ignore Ctrl-C.
 end_run() {
     local self=$BASHPID family
@@ -291,30 +279,40 @@ end_run() {
     rm -rf "$state"
 }
 
+# run_workers LANE COUNT: runs that lane to its end, COUNT stages at a time.
+run_workers() {
+    local worker start=$SECONDS
+    for ((worker = 0; worker < $2; worker++)); do
+        run_lane "$1" &
+    done
+    wait
+    echo "phase $1 $((SECONDS - start)) -" >>"$state/times"
+}
+
+# Decides the lane of the stages that want the virtual clock, and tells the runners.
+choose_clock() {
+    local name lane=
+    for name in "${selected[@]}"; do
+        [ "${lane_of[$name]}" = virtual ] || continue
+        [ -n "$lane" ] || if [ "${CLOCK:-}" != real ] && tests/clock/run --probe; then lane=cpu; else
+            lane=real
+            export CLOCK=real
+        fi
+        lane_of[$name]=$lane
+    done
+}
+
 # run_stages [BUILD]...: runs the selected stages. The builds are made one after the other, in this order.
 run_stages() {
-    local worker cpus computing=() timed=()
-    cpus=$(python3 -c 'import os; print(*sorted(os.sched_getaffinity(0)), sep=",")')
     mkdir -p "$logs"
     state=$(mktemp -d -p "$logs" run.XXXXXX) # for the locks and counts of this run
     trap end_run EXIT
     trap 'exit 130' INT
-    (
-        lower_priority 5
-        run_builds "$@"
-    ) &
-    computing+=($!)
-    for ((worker = 0; worker < 2; worker++)); do
-        run_lane cpu &
-        computing+=($!)
-    done
-    for ((worker = 0; worker < 2; worker++)); do
-        run_lane timed &
-        timed+=($!)
-    done
-    wait "${timed[@]}"
-    set_cpus "$cpus" "${computing[@]}"
-    wait
-    run_lane alone
+    choose_clock
+    run_builds "$@" &
+    run_workers cpu 2
+    run_workers real 3
+    run_workers alone 1
+    record_times
     summarize
 }
