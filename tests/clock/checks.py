@@ -123,8 +123,8 @@ def lasts(name, action, least, most):
 
 def process_age():
     stat = ctypes.create_string_buffer(1024)
-    LIBC.fopen.restype = ctypes.c_void_p
-    LIBC.fgets(stat, len(stat), ctypes.c_void_p(LIBC.fopen(b"/proc/self/stat", b"r")))
+    LIBC.fopen64.restype = ctypes.c_void_p
+    LIBC.fgets(stat, len(stat), ctypes.c_void_p(LIBC.fopen64(b"/proc/self/stat", b"r")))
     return time.monotonic() - int(stat.value.rpartition(b")")[2].split()[19]) / os.sysconf("SC_CLK_TCK")
 
 

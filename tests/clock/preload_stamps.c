@@ -43,6 +43,12 @@ FILE *fopen(const char *restrict path, const char *restrict mode)
     return file;
 }
 
+// Programs that are built with large-file support call this name.
+FILE *fopen64(const char *restrict path, const char *restrict mode)
+{
+    return fopen(path, mode);
+}
+
 // Converts a time of the kernel's wall clock. The kernel rounds its stamps down to a tick, so the
 // result may be early by the jumps of a few real milliseconds.
 static int64_t virtual_wall_ns(int64_t real_ns)

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: MIT
 """cached.py CACHE SETTINGS COMMAND...: runs a linter on each C file that standard input names, in the place of {}.
 
-A file is left out if it has passed with the same command, version and file of SETTINGS, and neither it nor a header that
-it may include has changed since. CACHE is a directory with an empty file for each pass."""
+A file is left out if it has passed with the same command, version and file of SETTINGS, and neither it nor a header
+that it may include has changed since. CACHE is a directory with an empty file for each pass."""
 
 import concurrent.futures
 import functools

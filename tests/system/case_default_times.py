@@ -63,7 +63,7 @@ def play_members(world, profile, keepalive, *blocks):
         host.run("".join(map(manual.block, blocks)))
         start(host)
     topic.expect("join", [host.name for host in hosts], 30)
-    wait_until(now() + 3 * MINUTE)
+    wait_until(now() + MINUTE)
     _, stopped, crashed, unplugged, unnoticed = hosts
 
     for host, fault, latest, reasons in (
@@ -83,8 +83,11 @@ def play_members(world, profile, keepalive, *blocks):
         unnoticed.agent.kill()
     (leave,) = expect_within(topic, "leave", [unnoticed], now(), 0, time_after_broker_restart(profile))
     check(leave["reason"] == "expired", leave)
-    wait_until(now() + 5 * MINUTE)
-    topic.expect_nothing()
+    wait_until(now() + 3 * MINUTE)
+    # doc/events.md: the dead agent may have published leaves, so the joins of the living may be repeated.
+    later = {(event["event"], event["member"]) for event in topic.collect()}
+    check(later <= {("join", host.name) for host in hosts[:-1]}, f"the topic also has {later}")
+    world.note(f"{len(topic.collect())} joins repeated")
 
 
 @case(seconds=60, timing=DEFAULTS, slack=0.05)

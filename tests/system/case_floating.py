@@ -278,7 +278,7 @@ def vip_gives_routes_their_source_back(world: World) -> None:
     """The host's routes outlast an address that was made their source. A route that was added for it goes with it."""
     site = Site(world, V4)
     host, source = site.hosts[site.first], f"src {site.address}"
-    host.ip(f"route change 10.77.0.0/24 dev eth0 proto kernel src {host.address}")  # without the virtual clock's metrics
+    host.ip(f"route change 10.77.0.0/24 dev eth0 proto kernel src {host.address}")  # without metrics
     before = host.run("ip", "-4", "route")
     host.ip(
         f"route change 10.77.0.0/24 dev eth0 proto kernel {source}",
