@@ -8,7 +8,7 @@ import signal
 import subprocess
 
 from case_udp import start_lan
-from cases import case
+from cases import ADDRESS_LIFETIME, case
 from clock import Skip, check, deadline, now, wait_until
 from ctl import ACTORCTL, ask, ctl, require_ctl, start_agent
 from lan import Host
@@ -93,7 +93,7 @@ def check_failover(world: World, prefix: str) -> Site:
     return site
 
 
-@case(seconds=11, timing=STEADY)
+@case(seconds=11, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def vip_ipv4(world: World) -> None:
     """After a failover, SIGTERM removes the address, and the host's younger address in the subnet stays."""
     site = check_failover(world, V4)
@@ -105,7 +105,7 @@ def vip_ipv4(world: World) -> None:
     check(f" {host.address}/" in host.run("ip", "-o", "address", "show"), "the host has lost its own address")
 
 
-@case(seconds=11, timing=STEADY)
+@case(seconds=11, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def vip_ipv6(world: World) -> None:
     """After a failover, the hosts keep their route and source address, and a router is announced as one."""
     site = check_failover(world, V6)
@@ -119,7 +119,7 @@ def vip_ipv6(world: World) -> None:
     world.wait("router flag", 3, lambda: "router" in site.client_entry())
 
 
-@case(seconds=13, timing=STEADY)
+@case(seconds=13, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def vip_partition(world: World) -> None:
     """A client that was cut off long after the first announcements learns the holder when the network heals."""
     site = Site(world, V4)
@@ -131,7 +131,7 @@ def vip_partition(world: World) -> None:
     site.await_client_at(site.first)
 
 
-@case(seconds=10, timing=STEADY)
+@case(seconds=10, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def vip_expires(world: World) -> None:
     """The kernel removes the address when no process of actorctl can."""
     site = Site(world, V4)
@@ -146,7 +146,7 @@ def thaw(pid: int) -> None:
         os.kill(pid, signal.SIGCONT)
 
 
-@case(seconds=13, timing=STEADY)
+@case(seconds=13, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def vip_device_down(world: World) -> None:
     """The address leaves a device that has no carrier or is down, and returns when the carrier does."""
     site = Site(world, "fd78::99/64", device="eth1")
@@ -161,7 +161,7 @@ def vip_device_down(world: World) -> None:
     check("vip: fd78::99/64 on eth1: waiting for the device" in history, history)
 
 
-@case(seconds=11, timing=STEADY)
+@case(seconds=11, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def vip_is_not_own_address(world: World) -> None:
     """The holder's own address is renewed, which makes the floating one the oldest of the subnet."""
     site = Site(world, V4)
@@ -172,7 +172,7 @@ def vip_is_not_own_address(world: World) -> None:
     check(not wrong, f"the floating address is announced: {wrong}")
 
 
-@case(seconds=8, timing=STEADY)
+@case(seconds=8, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def vip_is_never_the_source(world: World) -> None:
     """The holder's own address is removed and added again. Its subnet is reachable meanwhile, and afterwards the
     host's routes and source addresses are as before, also for a route that names no source."""
@@ -189,7 +189,7 @@ def vip_is_never_the_source(world: World) -> None:
     site.await_holders(site.first)
 
 
-@case(seconds=8, timing=STEADY)
+@case(seconds=8, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def vip_keeps_route_of_host(world: World) -> None:
     """A host has an expiring route to the subnet but no address there, as after a router advertisement. The floating
     address neither shortens nor removes that route, and leaves none of its own."""
@@ -202,7 +202,7 @@ def vip_keeps_route_of_host(world: World) -> None:
         check(len(routes) == count and re.search(r"metric 256 expires [89]\d\dsec", routes[0]), f"{name}: {routes}")
 
 
-@case(seconds=10, timing=Timing(20.0, 3.0))
+@case(seconds=10, timing=Timing(20.0, 3.0), real_clock=ADDRESS_LIFETIME)
 def vip_outlasts_stall_within_lease(world: World) -> None:
     """With a lease of 6 s, the address stays while all processes of actorctl stall for 2.5 s."""
     require_vip()
@@ -219,7 +219,7 @@ def vip_outlasts_stall_within_lease(world: World) -> None:
     check(" 10.77.0.99/" in host.run("ip", "-o", "address"), "the address has expired within the lease")
 
 
-@case(seconds=16, timing=STEADY)
+@case(seconds=16, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def vip_comes_first_and_goes_last(world: World) -> None:
     """A command and the hooks find the address at their start, although its runner is late, and at the end of a stop
     that outlasts the lease."""
@@ -273,12 +273,11 @@ def vip_refusals(world: World) -> None:
     check(f" {host.address}/" in host.run("ip", "-o", "address", "show"), "the host has lost its own address")
 
 
-@case(seconds=8, timing=STEADY)
+@case(seconds=8, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def vip_gives_routes_their_source_back(world: World) -> None:
     """The host's routes outlast an address that was made their source. A route that was added for it goes with it."""
     site = Site(world, V4)
     host, source = site.hosts[site.first], f"src {site.address}"
-    host.ip(f"route change 10.77.0.0/24 dev eth0 proto kernel src {host.address}")  # without metrics
     before = host.run("ip", "-4", "route")
     host.ip(
         f"route change 10.77.0.0/24 dev eth0 proto kernel {source}",

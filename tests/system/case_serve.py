@@ -14,7 +14,7 @@ import subprocess
 
 from case_floating import family_of, require_vip
 from case_udp import start_lan
-from cases import case
+from cases import ADDRESS_LIFETIME, case
 from clock import check, deadline, now, wait_until
 from ctl import ACTORCTL, ask, ctl, start_agent
 from processes import ACTORD
@@ -183,7 +183,7 @@ class Pair:
         return int((self.world.dir / f"{name}.pid").read_text().split()[0])
 
 
-@case(seconds=14, timing=STEADY)
+@case(seconds=14, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_keeps_order(world: World) -> None:
     """Resources start in order and stop in reverse, within the addresses, at a hand-over and when `serve` exits."""
     pair = Pair(world)
@@ -196,7 +196,7 @@ def serve_keeps_order(world: World) -> None:
     check(pair.servers[pair.second].wait(deadline(5)) == 0, "actorctl serve has not exited with 0")
 
 
-@case(seconds=16, timing=STEADY)
+@case(seconds=16, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_moves_after_failure(world: World) -> None:
     """A command that exits with status 0 moves the service, and so does an agent whose monitor fails."""
     pair = Pair(world)
@@ -229,7 +229,7 @@ def serve_checks_only_the_leader(world: World) -> None:
     pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0))
 
 
-@case(seconds=18, timing=STEADY)
+@case(seconds=18, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_keeps_lease_while_stop_fails(world: World) -> None:
     """While a resource cannot be stopped, the earlier ones stay and no other host starts, beyond grace and lease."""
     pair = Pair(world, ADDRESSES, ocf("disk"), ocf("route"), "grace = 0.5")
@@ -276,7 +276,7 @@ def serve_watches_the_standby(world: World) -> None:
     pair.await_runners(pair.second, 1)
 
 
-@case(seconds=14, timing=STEADY)
+@case(seconds=14, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_ends_with_the_lease(world: World) -> None:
     """With the agent frozen, a command that ignores SIGTERM and the addresses are gone before the successor starts."""
     stubborn = """exec = { "sh", "-c", 'trap "" TERM; echo $$ >"$DIR/$HOST.pid"; exec sleep 600' }"""
@@ -291,7 +291,7 @@ def serve_ends_with_the_lease(world: World) -> None:
     pair.agents[pair.first].kill()
 
 
-@case(seconds=14, timing=STEADY)
+@case(seconds=14, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_reloads_only_changes(world: World) -> None:
     """A reload touches nothing before a change, a refused one nothing, and a new epoch only the command."""
     pair = Pair(world)
@@ -338,7 +338,7 @@ def serve_follows_metadata(world: World) -> None:
         check(done.returncode == 0 and re.findall("service: ocf (.*?);", done.stderr) == warnings, done)
 
 
-@case(seconds=10, timing=STEADY)
+@case(seconds=10, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_starts_addresses_later(world: World) -> None:
     """With `vip-after`, the addresses come after the named resource, and go before it."""
     pair = Pair(world, ADDRESSES, "vip-after = disk", ocf("disk"), ocf("route"))
@@ -350,7 +350,7 @@ def serve_starts_addresses_later(world: World) -> None:
     )
 
 
-@case(seconds=12, timing=STEADY)
+@case(seconds=12, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_reloads_in_order(world: World) -> None:
     """A timeout or a first address restarts nothing. Any other change restarts the later resources in place."""
     pair = Pair(world, ocf("disk"), ocf("route"))
@@ -396,7 +396,7 @@ def serve_extends_systemds_timeout(world: World) -> None:
     check(pair.agents[pair.first].wait(10) == 0, "the agent has not exited with 0")
 
 
-@case(seconds=14, timing=STEADY)
+@case(seconds=14, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_spares_ocf_daemons(world: World) -> None:
     """After a lost lease, an OCF agent's daemon lives until the agent's stop has ended. Then it is a leftover."""
     pair = Pair(world, ADDRESSES, ocf("disk", 'params = "daemon=1"'))
@@ -479,7 +479,7 @@ def serve_reports_a_refused_reload(world: World) -> None:
     check(not pair.log.read_text(), f"the service was touched: {pair.log.read_text()}")
 
 
-@case(seconds=12, timing=STEADY)
+@case(seconds=12, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_holds_many_addresses(world: World) -> None:
     """100 addresses need five processes, and move together. A second `serve` for the same file is refused."""
     pair = Pair(world, "vip = {" + ", ".join(f'"10.77.0.{100 + i}/24"' for i in range(100)) + "}")
@@ -527,7 +527,7 @@ def try_lock_resources(descriptor: int) -> bool:
     return True
 
 
-@case(seconds=25, timing=STEADY)
+@case(seconds=25, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_keeps_the_role_of_an_unsupervised_start(world: World) -> None:
     """Runner and supervisor freeze before the address is added. The keeper goes on, so no other host may start."""
     pair = Pair(world, ADDRESSES, f'exec = {{ "{world.dir}/command" }}')
@@ -546,7 +546,7 @@ def serve_keeps_the_role_of_an_unsupervised_start(world: World) -> None:
     check(pair.log.read_text() == "", pair.log.read_text())
 
 
-@case(seconds=35, timing=STEADY)
+@case(seconds=35, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_forgives_an_interrupted_start(world: World) -> None:
     """A kill ends the service just after its start. After the backoff, the host is a standby again."""
     pair = Pair(world, 'vip = "10.77.0.99/24"', f'exec = {{ "{world.dir}/command" }}')
@@ -558,7 +558,7 @@ def serve_forgives_an_interrupted_start(world: World) -> None:
     world.wait("a standby", 20, lambda: "1 standby can take over" in ctl(leader, "check").stdout)
 
 
-@case(seconds=45, timing=STEADY)
+@case(seconds=45, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_tests_the_standby(world: World) -> None:
     """A hand-over tests the standby first. One that is not ready is named and avoided, but serves in an emergency."""
     script = '[ ! -e "$DIR/$HOST.broken" ] && { [ ! -e "$DIR/$HOST.slow" ] || sleep 60; }'
@@ -611,7 +611,7 @@ def serve_says_what_it_withholds(world: World) -> None:
     check("it is disabled" in verdict["summary"] and "silent" not in str(verdict), f"after {left}: {verdict}")
 
 
-@case(seconds=50, timing=STEADY)
+@case(seconds=50, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def serve_compares_hosts(world: World) -> None:
     """Other addresses, arguments and files are named after 30 s; another order, spelling or device is no difference."""
     for name in "ab":

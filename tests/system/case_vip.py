@@ -8,7 +8,7 @@ import time
 from typing import Optional
 
 from case_udp import start_lan
-from cases import case
+from cases import ADDRESS_LIFETIME, case
 from clock import Skip, check, now, wait_until
 from ctl import ACTORCTL, await_socket, require_ctl
 from lan import Host, Lan
@@ -58,7 +58,7 @@ class Watcher:
             check(len(hosts) <= 1, f"the address was on {hosts}")
 
 
-@case(seconds=30, timing=STEADY)
+@case(seconds=30, timing=STEADY, real_clock=ADDRESS_LIFETIME)
 def floating_address(world: World) -> None:
     """It is on one host, and never on two: the holder's host is killed, frozen, ended in order."""
     require_ctl()
@@ -103,7 +103,7 @@ def floating_address(world: World) -> None:
     watcher.check_never_two()
 
 
-@case(seconds=8)
+@case(seconds=8, real_clock=ADDRESS_LIFETIME)
 def floating_address_lingers(world: World) -> None:
     """Linux looks for lapsed addresses when any address changes, and then not for a second. The next host
     waits long enough for that."""

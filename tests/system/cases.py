@@ -26,7 +26,7 @@ CASES: list[Case] = []
 
 # The usual reasons for the real clock.
 SERF = "Serf, like all Go programs, reads the kernel's clock"
-TCP_TIMERS = "TCP's retransmissions and keepalives follow the kernel's clock"
+ADDRESS_LIFETIME = "the kernel ends the lifetime of a floating address by its own clock"
 LOOP_NOT_BLOCKED = "computing takes no virtual time, so a blocked loop would not show"
 FLOOD = "a flood always has a runnable thread, so the virtual clock would stand"
 
