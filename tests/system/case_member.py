@@ -2,15 +2,20 @@
 """The short path in C, with examples/member/member.c as the program."""
 
 import os
+import re
+import signal
 
+import api
 import manual
 from case_presence import await_said
 from case_serf import start_agents
 from cases import SERF, case
 from clock import check, check_duration, now, wait_until
+from ctl import ctl
 from lan import Lan
 from member_program import start_member
 from processes import ACTORD, ROOT, Node
+from subscriber import stored_agent
 from world import Timing, World
 
 DEFAULTS = Timing(10.0, 1.5)
@@ -21,6 +26,16 @@ LOSS_SECONDS = float(os.environ.get("SERF_LOSS_SECONDS", "0"))
 def await_lines(world: World, node: Node, *lines: str) -> None:
     world.wait(f"{len(lines)} lines of {node.name}", 15, lambda: len(node.log) >= len(lines))
     check(sorted(node.log) == sorted(lines), f"{node.name} has printed {node.log}")
+
+
+def start_printed_program(world: World, block: str) -> Node:
+    """Builds and runs a program of the manual with the command below it, on the world's transport."""
+    source, command = manual.blocks(block)
+    (world.dir / "member.c").write_text(re.sub(r"mqtt://broker\.example|serf://127\.0\.0\.1", world.url, source))
+    library = ACTORD.parent / ".libs"
+    paths = (f"CPATH={ROOT}/include", f"LIBRARY_PATH={library}", f"LD_LIBRARY_PATH={library}")
+    script = command.replace("./member", "exec ./member")
+    return world.spawn("program", ["env", "-C", str(world.dir), *paths, "sh", "-c", script])
 
 
 @case(seconds=12)
@@ -49,16 +64,45 @@ def member_of_readme(world: World) -> None:
     """The README's program builds with the README's command, and reports an agent's join and leave."""
     world.timing = DEFAULTS
     world.start_broker()
-    source, command = manual.blocks("readme-member")
-    (world.dir / "member.c").write_text(source.replace("mqtt://broker.example", world.url))
-    library = ACTORD.parent / ".libs"
-    paths = (f"CPATH={ROOT}/include", f"LIBRARY_PATH={library}", f"LD_LIBRARY_PATH={library}")
-    script = command.replace("./member", "exec ./member")
-    program = world.spawn("program", ["env", "-C", str(world.dir), *paths, "sh", "-c", script])
+    program = start_printed_program(world, "readme-member")
     agent = world.node("a", groups=("office",))
-    await_lines(world, program, "join: a")
+
+    def await_changes(*lines: str) -> None:
+        def changes() -> tuple[str, ...]:
+            return tuple(line for line in list(program.log) if not line.startswith("turn: "))
+
+        world.wait(f"{len(lines)} lines of the program", 15, lambda: len(changes()) >= len(lines))
+        check(changes() == lines, f"the program has printed {program.log}")
+
+    await_changes("join: a")
     agent.terminate()
-    await_lines(world, program, "join: a", "leave: a")
+    await_changes("join: a", "leave: a")
+
+
+@case(seconds=140, timing=DEFAULTS)
+def member_of_manual_ends_gracefully(world: World) -> None:
+    """The programs of the README and doc/serf.md follow the turn. After Ctrl-C or SIGTERM they are not missing."""
+    world.start_broker()
+    agent = stored_agent(world, "a", groups=("office",))
+
+    def run_until(block: str, stop: signal.Signals) -> None:
+        program = start_printed_program(world, block)
+        world.wait("both turns", 60, lambda: {"join: a", "turn: a", "turn: me"} <= set(program.log))
+        program.may_end = True
+        stopped = now()
+        program.process.send_signal(stop)
+        check(program.wait(3) == 0, f"{block} has ended with {program.process.returncode} at {stop.name}")
+        leave = world.await_event("leave", 5, stopped, node=agent)
+        check(leave["reason"] == "left", leave.data)
+        wait_until(now() + 2 * DEFAULTS.cycle)
+        listed = api.ask(agent.socket, "/v1/groups/office/names")[1]
+        check(listed["counts"]["missing"] == 0, listed)
+        verdict = ctl(agent, "check")
+        check(verdict.returncode == 0, verdict.stdout)
+
+    for block in ("readme-member", "serf-program"):
+        for stop in (signal.SIGINT, signal.SIGTERM):
+            run_until(block, stop)
 
 
 @case(seconds=35, real_clock=SERF)
