@@ -29,9 +29,8 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
     CALL_MODULES(group->agent, event, group, event, json);
     if (event->type == ACTOR_EVENT_NAME_TAKEN) {
         log_printf(ACTOR_LOG_ERROR,
-                   "group %s: another process already uses the node name %s -> exiting (give each "
-                   "process a unique --name)",
-                   event->group, event->node);
+                   "group %s: the name %s is taken -> exiting (set another --name)", event->group,
+                   event->node);
         group->agent->end(group->agent, STATUS_ERROR);
     } else if (event->type == ACTOR_EVENT_STRICT_FAILED) {
         // Raft has failed on this node, so the agent exits. The library has logged the cause.

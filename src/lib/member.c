@@ -35,11 +35,6 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
         callbacks->beacons(callbacks->context, false);
     } else if (event->type == ACTOR_EVENT_BEACONS_BACK && callbacks->beacons != NULL) {
         callbacks->beacons(callbacks->context, true);
-    } else if (event->type == ACTOR_EVENT_NAME_TAKEN) {
-        link_log(actor->link, ACTOR_LOG_ERROR,
-                 "%s: another process already uses the node name %s, so this one has left the "
-                 "group; pass a unique name to actor_join()",
-                 event->group, event->node);
     }
     char leader[sizeof membership->leader] = "";
     actor_steady_leader(actor, leader, sizeof leader);

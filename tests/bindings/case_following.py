@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Who is there, from Python: confirmed leaves, stations and follow()."""
 
+import socket
+
 import manual
 from case_manual import start
 from case_recipes import end_group
@@ -31,6 +33,30 @@ def readme_presence(world: World) -> None:
     agent.terminate()
     world.wait("the agent's leave", 20, lambda: len(member.lines) >= 2)
     check(member.lines == ["a is here", "a is gone: left"], member.lines)
+
+
+@case(seconds=10, timing=Timing(10.0, 1.5))
+def readme_program_beside_agent(world: World) -> None:
+    """The README's first program works on a host whose agent has the default name."""
+    world.start_broker()
+    host = socket.gethostname().split(".")[0]
+    agent = world.node(host, groups=["field"])
+    world.await_event("tag", 30, node=agent)
+    member = start(world, "leaves", manual.block("python-leaves"))
+    world.wait("the agent", 20, lambda: member.lines)
+    world.node("later", groups=["field"])
+    world.wait("the later host", 20, lambda: len(member.lines) >= 2)
+    check(member.lines == [f"{host} is here", "later is here"], member.lines)
+
+
+@case(seconds=10, timing=Timing(10.0, 1.5))
+def taken_name_is_logged(world: World) -> None:
+    """A program that reads no events learns why it never leads, if an agent has its name."""
+    world.start_broker()
+    agent = world.node(socket.gethostname().split(".")[0], "--lease", "3", groups=["reports"])
+    world.await_event("tag", 30, node=agent)
+    program = start(world, "leader", manual.block("python-leader"))
+    world.wait("the cause", 30, lambda: program.said("another process already uses the node name .*unique name"))
 
 
 @case(seconds=8, timing=TOLERANT, long_lease=True)

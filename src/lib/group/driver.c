@@ -114,6 +114,10 @@ static void cache_event(struct actor *actor, const struct event *event)
         }
         break;
     case EVENT_NAME_TAKEN:
+        link_log(actor->link, ACTOR_LOG_ERROR,
+                 "%s: another process already uses the node name %s, so this one has left the "
+                 "group; give each process a unique name",
+                 actor->group, actor->link->config.name);
         actor->silent = actor->handle.is_name_taken = true;
         announce_soon(actor->link);
         break;
