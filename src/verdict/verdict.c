@@ -76,8 +76,8 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
                            "options of both hosts"},
     [CAUSE_MEMBER_SILENT] = {"member-silent", LEVEL_DEGRADED, false,
                              "check the network, and `systemctl status actord` on that host; if it "
-                             "is gone for good, run "
-                             "`actorctl reload` (strict groups: `actorctl strict remove`)"},
+                             "is gone for good, run `actorctl forget NAME` (with a service also "
+                             "`actorctl reload`; in a strict group also `actorctl strict remove`)"},
     [CAUSE_NO_BEACONS] =
         {"no-beacons", LEVEL_DEGRADED, true,
          "start an agent of this group, and give this station the group's `cycle`"},
@@ -95,7 +95,8 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_NO_STANDBY] =
         {"no-standby", LEVEL_DEGRADED, false,
          "run `systemctl start actord` on a standby, and compare group, prefix and transport with "
-         "`actord --check`; after removing a host for good, run `actorctl reload`"},
+         "`actord --check`; after removing a host for good, run `actorctl forget NAME` (with a "
+         "service also `actorctl reload`)"},
     [CAUSE_MODE_DIFFERS] =
         {"mode-differs", LEVEL_DEGRADED, false,
          "upgrade that host, or repair its state directory; see `journalctl -u actord` there"},

@@ -72,6 +72,24 @@ def missing_member_outlasts_restart(world: World) -> None:
     await_missing(world, agent, {"b": "lost"})
 
 
+@case(seconds=10, timing=TOLERANT, long_lease=True)
+def missing_member_is_retired_by_remedy(world: World) -> None:
+    """Each cause about a dead member advises the command after which it is not missing, and the verdict is ok."""
+    agent, dead = stored_agent(world, "a"), world.node("b")
+    world.wait("both members", 10, lambda: names(agent) == ["a", "b"])
+    world.wait("the verdict ok", 15, lambda: causes(agent) == {})
+    dead.kill()
+    await_missing(world, agent, {"b": "lost"})
+    world.wait("both causes", 30, lambda: set(causes(agent) or ()) == {"member-silent", "no-standby"})
+    remedies = [cause["remedy"] for cause in api.ask(agent.socket, "/v1/groups/g")[1]["verdict"]["causes"]]
+    advised = {re.findall(r"`actorctl ([^`]*)`", remedy)[0] for remedy in remedies}
+    check(len(advised) == 1, f"the remedies differ: {remedies}")
+    done = ctl(agent, *advised.pop().replace("NAME", "b").split())
+    check(done.returncode == 0, done.stderr)
+    await_missing(world, agent, {})
+    world.wait("the verdict ok", 15, lambda: causes(agent) == {})
+
+
 @case(seconds=5, timing=STEADY)
 def missing_agents_and_programs(world: World) -> None:
     """A stopped agent is missing. A program is only if it has failed or is expected."""
