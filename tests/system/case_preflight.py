@@ -8,7 +8,7 @@ from cases import case
 from clock import check, deadline
 from ctl import ACTORCTL, require_ctl, start_agent
 from processes import ACTORD, free_port
-from unit_files import reload_unit
+from unit_files import UNITS, reload_unit
 from world import World
 
 KEY = "AB" * 32
@@ -203,6 +203,23 @@ def unit_reload_fails_for_refused_file(world: World) -> None:
                                   (f"uuid = {unit}", True)):
             file.write_text(text)
             check(reload_unit(unit, variables) == is_accepted, f"{unit}: the wrong result for {text}")
+
+
+@case(seconds=3)
+def unit_outlasts_late_address(world: World) -> None:
+    """A listener whose address the host lacks ends the agent with a status that the units retry without limit."""
+    late = "192.0.2.77:8080"
+    texts = [f"{key} = {late}" for key in ("status-listen", "listen", "sync-listen", "bloc")]
+    (world.dir / "token").write_text(KEY)
+    for text in texts:
+        done = run(world, f"token-file = token\n{text}")
+        check(done.returncode == 1 and "192.0.2.77" in done.stderr, f"{text}: status {done.returncode}, {done.stderr}")
+    for unit in UNITS.glob("*.service"):
+        general, service = (part.splitlines() for part in unit.read_text().split("\n[Service]\n"))
+        check("StartLimitIntervalSec=0" in general, f"systemd gives {unit.name} up after five quick exits")
+        check({"Restart=on-failure", "Restart=always"} & set(service), f"{unit.name} is not restarted")
+        final = [line.partition("=")[2] for line in service if line.startswith("RestartPreventExitStatus=")]
+        check("1" not in " ".join(final).split(), f"{unit.name} stays down after status 1")
 
 
 @case(seconds=4)
