@@ -3,6 +3,7 @@
 
 import json
 import shutil
+import subprocess
 
 import api
 import manual
@@ -99,3 +100,34 @@ def silence_covers_only_its_devices(world: World) -> None:
     world.wait("a message", 20, lambda: receiver.told)
     names = [alert["labels"].get("name") for _, message in receiver.told for alert in message["alerts"]]
     check(names == ["pump12"], names)
+
+
+@case(seconds=2)
+def missing_name_has_its_tag(world: World) -> None:
+    """The manual's join gives one series for each missing name of two agents, also if their tags differ or are
+    absent, and while the broker restarts."""
+    if shutil.which("promtool") is None:
+        raise Skip("prometheus is not installed")
+    sites = {"same": ("south", "south"), "moved": ("north", "south"), "plain": ("", ""), "alive": ("south", "south")}
+    series = []
+    for name, tags in sites.items():
+        for agent, site in zip("ab", tags, strict=True):
+            labels = f'instance="{agent}",group="g",name="{name}"'
+            series += [
+                {"series": f"actord_present{{{labels}}}", "values": f"{int(name == 'alive')}x4 stale"},
+                {"series": f'actord_presence_info{{{labels},tag_site="{site}"}}', "values": "1x4 stale"},
+            ]
+    join = manual.block("alert-by-tag")
+    expected = {
+        f"count by (name) ({join})": [f'{{name="{name}"}}' for name in ("same", "moved", "plain")],
+        f'count by (tag_site) (({join}) and on (name) actord_present{{name="same"}} @ 0)': ['{tag_site="south"}'],
+    }
+    queries = [
+        {"expr": query, "eval_time": time, "exp_samples": [{"labels": labels, "value": 1} for labels in samples]}
+        for query, samples in expected.items()
+        for time in ("1m", "2m")
+    ]
+    file = world.dir / "join.yml"
+    file.write_text(json.dumps({"tests": [{"interval": "15s", "input_series": series, "promql_expr_test": queries}]}))
+    done = subprocess.run(["promtool", "test", "rules", file], capture_output=True, text=True, check=False)
+    check(done.returncode == 0, done.stdout + done.stderr)
