@@ -79,6 +79,8 @@ class Runner:
             return
         module = MODULES.get(case.name, pathlib.Path(sys.argv[0]).stem)
         status, lines = virtual_clock.run_case(case, module, self.on_broker)
+        if self.is_stopping:  # which has killed the case
+            return
         with self.printing:
             self.passed += status == virtual_clock.PASSED
             self.skipped += status == virtual_clock.SKIPPED
