@@ -85,13 +85,23 @@ def duplicated_packets(world: World) -> None:
     tap = world.tap(topic)
     copies: collections.Counter[bytes] = collections.Counter()  # sent by the tap, not yet returned
 
+    older: set[int] = set()  # the nonce of the first process of a, once the group has settled
+    held: list[bytes] = []
+
+    def send_copy(payload: bytes) -> None:
+        copies[payload] += 1
+        tap.socket.sendall(packet(0x30, text(topic) + payload))
+
     def duplicate() -> None:
         heard = tap.heard[-1]
         if copies[heard.payload] > 0:
             copies[heard.payload] -= 1
+        elif older and heard.decoded()["t"] == "init":
+            held.append(heard.payload)  # J5: a copy that precedes the older one's response leaves it to the nonces
         else:
-            copies[heard.payload] += 1
-            tap.socket.sendall(packet(0x30, text(topic) + heard.payload))
+            send_copy(heard.payload)
+            while held and heard.decoded().get("nonce") in older:
+                send_copy(held.pop())
 
     tap.changed = duplicate
     started = now()
@@ -102,7 +112,10 @@ def duplicated_packets(world: World) -> None:
     world.check_undisturbed(nodes, settled, now())
     pings = [heard.payload for heard in tap.pings(topic, started)]
     check(len(pings) >= 10 and pings[0] in pings[1:], "the beacons were not duplicated")
+    messages = [heard.decoded() for heard in tap.on(topic)]
+    older.update(message["nonce"] for message in messages if message["t"] == "vers" and message["node"] == "a")
     start_second(world, nodes)
+    check(not held, "the second process's `init` was not duplicated")
 
 
 @case(seconds=8)
