@@ -10,6 +10,7 @@ import subprocess
 
 import api
 from case_serve import keepers_of
+from case_udp import start_lan
 from cases import case
 from clock import Skip, check, check_duration, now, wait_until
 from ctl import ACTORCTL, Runner, ask, ctl, start_agent
@@ -76,6 +77,23 @@ def history_merges_and_survives(world: World) -> None:
         await_entry(world, new, cause=cause)
     check(new.said("renamed to"), "the damaged file is not reported")
     check("\tplanned\tmove\t" in ctl(new, "history").stdout, ctl(new, "history"))
+
+
+@case(seconds=15, timing=STEADY, partitioned=True)
+def second_leader_is_no_planned_change(world: World) -> None:
+    """The leader that yields when a partition heals records that, and a preempted one a planned change."""
+    world.overlap_allowed = float("inf")
+    lan = start_lan(world, "abc")
+    old, new = pair(world)
+    lan.split({1}, {2, 3})
+    world.await_event("steady", 20, node=new)
+    lan.heal()
+    yielded = world.await_event("unsteady", 20)
+    check(yielded["reason"] == "handover", f"the event has changed: {yielded.data}")
+    for node in (old, new):
+        await_entry(world, node, cause="partition", planned=False, **{"from": yielded.node.name})
+    preferred = stored(world, "c", "--prefer", "100", "--preempt", "--preempt-delay", "0")
+    await_entry(world, preferred, cause="preferred", planned=True, to="c")
 
 
 @case(seconds=15, timing=STEADY)

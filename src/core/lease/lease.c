@@ -359,12 +359,15 @@ static void begin(struct engine *e)
 
 // --- Stepping down -------------------------------------------------------------------------------
 
-static void report_end(struct engine *e, enum untag_reason reason, struct effects *fx)
+// `rival` is the node that has taken the role without a hand-over, or NAME_NONE.
+static void report_end(struct engine *e, enum untag_reason reason, struct name rival,
+                       struct effects *fx)
 {
     if (holds_lease(e) || e->lease.state == LEASE_LAPSING) {
         struct event *event =
             emit_event(fx, e->lease.state == LEASE_LEADING ? EVENT_UNSTEADY : EVENT_STOPPING);
         event->reason = reason;
+        event->who = rival;
         event->until_ns = 0;
         event->epoch = e->lease.reported_epoch;
     }
@@ -384,21 +387,27 @@ static void release(struct engine *e, node_id successor, struct effects *fx)
     }
 }
 
-void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *fx)
+static void abandon(struct engine *e, enum untag_reason reason, struct name rival,
+                    struct effects *fx)
 {
     stop_lingering(e, fx);
     if (e->lease.state != LEASE_IDLE) {
-        report_end(e, reason, fx);
+        report_end(e, reason, rival, fx);
         release(e, NODE_ABSENT, fx);
     }
 }
 
+void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    abandon(e, reason, NAME_NONE, fx);
+}
+
 // Ends the role, and tells the application for how long its work may go on (rule L7).
 static void await_work(struct engine *e, enum lease_state next, enum untag_reason reason,
-                       struct effects *fx)
+                       struct name rival, struct effects *fx)
 {
     if (e->lease.state == LEASE_LEADING) {
-        report_end(e, reason, fx);
+        report_end(e, reason, rival, fx);
         e->lease.reported_ns = 0;
     }
     e->lease.state = next;
@@ -407,16 +416,16 @@ static void await_work(struct engine *e, enum lease_state next, enum untag_reaso
 
 // Ends a claim or role that must not be renewed again. A retained lease is released only when the
 // work has stopped or the lease has run out, because the release lets a successor start (rule L7).
-static void yield(struct engine *e, enum untag_reason reason, struct effects *fx)
+static void yield(struct engine *e, enum untag_reason reason, struct name rival, struct effects *fx)
 {
     if (!holds_lease(e) || !e->lease.retains) {
-        lease_abandon(e, reason, fx);
+        abandon(e, reason, rival, fx);
         return;
     }
     e->lease.counted.end_ns = lease_until_ns(e);
     e->lease.confirm_by_ns = e->lease.release_ns = NEVER;
     deputy_reset(e);
-    await_work(e, LEASE_LAPSING, reason, fx);
+    await_work(e, LEASE_LAPSING, reason, rival, fx);
 }
 
 // Whether another node may lead before a disconnected one's lease has ended (rule L9). The
@@ -455,9 +464,9 @@ void lease_step_down(struct engine *e, enum untag_reason reason, struct effects 
     struct lease *lease = &e->lease;
     bool waits = lease->retains && reason != UNTAG_STOP;
     if (holds_lease(e) && waits) {
-        await_work(e, LEASE_STOPPING, reason, fx);
+        await_work(e, LEASE_STOPPING, reason, NAME_NONE, fx);
     } else if (holds_lease(e)) {
-        report_end(e, reason, fx);
+        report_end(e, reason, NAME_NONE, fx);
         release(e, choose_deputy(e), fx);
     } else if (lease->state == LEASE_CLAIMING || !waits) {
         lease_abandon(e, reason, fx);
@@ -493,7 +502,7 @@ static void release_if_due(struct engine *e, struct effects *fx)
             // The application must not leave the group before this node has voted (rule U9).
             e->lease.linger_ns = e->now_ns + 2 * e->params.gap_ns;
         } else {
-            report_end(e, UNTAG_HANDOVER, fx);
+            report_end(e, UNTAG_HANDOVER, NAME_NONE, fx);
         }
         release(e, has_confirmed && e->deputy.is_ready ? deputy : NODE_ABSENT, fx);
     }
@@ -603,10 +612,10 @@ static void handle_forced_claim(struct engine *e, const struct message *m, struc
         emit_note(fx, NOTE_FORCED_OUT, m->node);
     }
     if (e->lease.retains) {
-        await_work(e, LEASE_STOPPING, UNTAG_HANDOVER, fx);
+        await_work(e, LEASE_STOPPING, UNTAG_HANDOVER, m->node, fx);
         lease_schedule_heartbeat(e);
     } else {
-        lease_abandon(e, UNTAG_HANDOVER, fx);
+        abandon(e, UNTAG_HANDOVER, m->node, fx);
     }
 }
 
@@ -633,7 +642,7 @@ static void handle_rival(struct engine *e, node_id rival, const struct message *
         e->lease.overtake_ns = NEVER;
     } else {
         emit_note(fx, NOTE_OTHER_LEADER, m->node);
-        yield(e, UNTAG_HANDOVER, fx);
+        yield(e, UNTAG_HANDOVER, m->node, fx);
     }
 }
 
@@ -667,7 +676,7 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
             handle_forced_claim(e, m, fx);
         } else if (is_heartbeat && e->ballots.is_solo) {
             emit_note(fx, NOTE_OTHER_LEADER, m->node);
-            yield(e, UNTAG_HANDOVER, fx);
+            yield(e, UNTAG_HANDOVER, m->node, fx);
         } else if (is_heartbeat && m->epoch >= lease->epoch && !is_stale) {
             handle_rival(e, sender, m, fx);
         } else if (m->type == MESSAGE_RELEASE) {
@@ -707,7 +716,7 @@ static void check_conditions(struct engine *e, struct effects *fx)
             lease_abandon(e, UNTAG_HANDOVER, fx);
         }
     } else if (partition_is_certain(e)) {
-        yield(e, UNTAG_LINK, fx);
+        yield(e, UNTAG_LINK, NAME_NONE, fx);
     }
 }
 

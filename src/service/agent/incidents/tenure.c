@@ -118,13 +118,14 @@ void tenures_restore(struct tenures *tenures, json_t *stored)
 }
 
 // Returns the cause that was passed for the end of the role. If the library has ended it on its
-// own, that is `reason`, from the `unsteady` event.
-static struct role_end cause_of_end(const struct tenures *tenures, const char *reason)
+// own, the `unsteady` event has the cause.
+static struct role_end cause_of_end(const struct tenures *tenures, const struct actor_event *event)
 {
+    const char *reason = event->reason;
     if (strcmp(reason, "stop") == 0) {
         return (struct role_end){.cause = INCIDENT_AGENT_STOPPED};
     }
-    if (strcmp(reason, "end") == 0) {
+    if (event->by != NULL) {
         return (struct role_end){.cause = INCIDENT_PARTITION};
     }
     if (strcmp(reason, "disabled") != 0 && strcmp(reason, "handover") != 0) {
@@ -149,7 +150,7 @@ static void end_own(struct tenures *tenures, const struct actor_event *event)
 {
     tenures->current.down_ns = tenures->exit_ns != 0 ? tenures->exit_ns : event->mono_ns;
     struct incident end = end_of(&tenures->current);
-    const struct role_end why = cause_of_end(tenures, event->reason);
+    const struct role_end why = cause_of_end(tenures, event);
     end.cause = why.cause;
     memcpy(end.detail, why.detail, sizeof end.detail);
     end.outage_ms = (event->mono_ns - tenures->current.down_ns) / NS_PER_MS;
