@@ -106,6 +106,37 @@ def missing_agents_and_programs(world: World) -> None:
     check(listed["names"][-1]["name"] == "done", listed)
 
 
+@case(seconds=10, timing=STEADY)
+def outages_of_program_are_its_crashes(world: World) -> None:
+    """A program's crash stays in the lists, and its graceful end stays out, whether or not it runs now."""
+    agent = stored_agent(world, "a", groups=("default",))
+
+    def await_program(state):
+        world.wait(f"the program to be {state}", 15, lambda: any(
+            (row["name"], row["state"]) == ("job", state) for row in page(agent, "default")["names"]))
+
+    def check_lists(outages):
+        path = "/v1/groups/default/outages"
+        world.wait("the history", 15, lambda: api.ask(agent.socket, f"{path}?name=job")[1]["count"] == outages)
+        ranking = [(row["name"], row["count"], row["missing"]) for row in api.ask(agent.socket, path)[1]["names"]]
+        check(ranking == [("job", 1, False)], f"the ranking is {ranking}")
+        recent = [(row["names"], row["count"]) for row in api.ask(agent.socket, f"{path}/recent")[1]["outages"]]
+        check(recent == [(["job"], 1)], f"the recent outages are {recent}")
+
+    program = start_member(world, "job")
+    await_program("online")
+    program.kill()
+    await_program("offline")
+    program = start_member(world, "job")
+    await_program("online")
+    stop(program)
+    await_program("offline")
+    check_lists(2)
+    start_member(world, "job")
+    await_program("online")
+    check_lists(2)
+
+
 @case(seconds=8, timing=TOLERANT, long_lease=True)
 def missing_expected_names(world: World) -> None:
     """An agent that has heard for long enough misses unseen names, and drops no expected one."""

@@ -269,7 +269,7 @@ START_TEST(ranking_is_by_count_and_then_by_time)
     outage("twice", 40, 41);
     outage("long", 50, 90);
     outages_add_subject(outages, &(struct outage_subject){.name = "ended", .has_ended = true});
-    outage("ended", 100, 900);
+    add(100, JOURNAL_LEAVE, "ended", NAME_LEFT);
     page = outages_finish(outages, &has_more);
     ck_assert_pstr_eq(text(item("names", 0), "name"), ranks[_i]);
     ck_assert_ptr_null(item("names", 1));

@@ -142,6 +142,7 @@ static struct outages *collect_subjects(const struct agent_group *group,
     }
     while (outages != NULL && register_walk(group, &cursor, &view)) {
         struct outage_subject subject = subject_of(&view);
+        subject.may_end = view.may_end;
         subject.has_ended = name_has_ended(&view);
         outages_add_subject(outages, &subject);
     }

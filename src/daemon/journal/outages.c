@@ -47,7 +47,7 @@ struct item {
 
 struct tally {
     char name[REGISTER_NAME_BYTES];
-    bool has_ended, is_dropped, is_station;
+    bool may_end, has_ended, is_dropped, is_station;
     size_t details_at;  // in the `details` of all subjects, from 1; 0: it has none
     const char *tags;   // of its last line that had some; only for the groups
     const char *reason; // the subject's present state
@@ -503,9 +503,6 @@ static bool begin_line(struct outages *o, int64_t time_ms, const char *name, str
         outages_add_subject(o, &(struct outage_subject){.name = name, .is_dropped = true});
         *tally = find_tally(o, name);
     }
-    if (*tally != NULL && (*tally)->has_ended) {
-        *tally = NULL;
-    }
     return true;
 }
 
@@ -565,11 +562,17 @@ static int64_t unknown_ms(const struct outages *o, int64_t known_ms)
 static bool is_counted(const struct outages *o, const struct item *item)
 {
     const struct tally *tally = &ITEMS(o->tallies, tally)[item->outage.name];
-    if (o->query.view == OUTAGES_OF_SUBJECT || !tally->is_dropped || item->is_station) {
+    if (o->query.view == OUTAGES_OF_SUBJECT) {
         return true;
     }
-    // No line says whether a dropped member that had left was a program, which has merely ended.
-    return item->outage.reason != name_reason_text(NAME_LEFT);
+    if (tally->has_ended && item->outage.end == OUTAGE_LASTS) {
+        return false;
+    }
+    if (item->is_station || item->outage.reason != name_reason_text(NAME_LEFT)) {
+        return true;
+    }
+    // No line says whether a dropped member was a program.
+    return !tally->may_end && !tally->is_dropped;
 }
 
 static bool is_in_window(const struct outages *o, const struct item *item)
@@ -602,7 +605,8 @@ static json_t *tally_json(const struct outages *o, const struct tally *tally)
     if (known_ms > 0) {
         availability = json_real((double)tally->online_ms / (double)known_ms);
     }
-    const bool is_missing = tally->phase == PHASE_MISSING && !tally->is_dropped;
+    const bool is_missing =
+        tally->phase == PHASE_MISSING && !tally->is_dropped && !tally->has_ended;
     return json_pack("{s:s, s:b, s:b, s:b, s:I, s:f, s:f, s:f, s:o}", "name", tally->name,
                      "station", tally->is_station, "missing", is_missing, "dropped",
                      tally->is_dropped, "count", (json_int_t)tally->count, "online_s",
@@ -811,9 +815,7 @@ json_t *outages_finish(struct outages *o, bool *has_more)
 {
     advance(o, o->query.until_ms);
     for (size_t i = 0; i < COUNT(o->tallies, tally); i++) {
-        if (!ITEMS(o->tallies, tally)[i].has_ended) {
-            end_tally(o, &ITEMS(o->tallies, tally)[i]);
-        }
+        end_tally(o, &ITEMS(o->tallies, tally)[i]);
     }
     for (size_t i = 0; i < COUNT(o->items, item); i++) {
         if (is_counted(o, &ITEMS(o->items, item)[i])) {
@@ -856,7 +858,8 @@ struct outages *outages_new(const struct outage_query *query)
 
 void outages_add_subject(struct outages *o, const struct outage_subject *subject)
 {
-    struct tally tally = {.has_ended = subject->has_ended,
+    struct tally tally = {.may_end = subject->may_end,
+                          .has_ended = subject->has_ended,
                           .is_dropped = subject->is_dropped,
                           .is_station = subject->is_station,
                           .reason = subject->reason,

@@ -13,7 +13,8 @@ struct outage_subject {
     int64_t since_ms;
     const char *details; // compact JSON, which is copied; or NULL
     bool is_station;
-    bool has_ended;  // a program that has merely ended, whose outages do not count
+    bool may_end;    // a program, whose graceful ends are no outages
+    bool has_ended;  // it is offline, but not missing
     bool is_dropped; // the register lacks the name, so only the journal's lines count
 };
 

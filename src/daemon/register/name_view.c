@@ -41,6 +41,11 @@ static void view_mute(const struct agent_group *group, uint64_t key, struct name
     view->is_missing = false;
 }
 
+static bool may_end(const struct agent_group *group, const struct register_entry *entry)
+{
+    return !entry->row.is_actord && !settings_expects(group->settings, entry->name);
+}
+
 static bool is_missed_member(const struct agent_group *group, const struct register_entry *entry,
                              enum name_reason reason)
 {
@@ -48,13 +53,7 @@ static bool is_missed_member(const struct agent_group *group, const struct regis
     if (strcmp(entry->name, actor_link_name(group->agent->link)) == 0) {
         return false;
     }
-    if (reason != NAME_LEFT) {
-        return true;
-    }
-    if (entry->row.is_actord) {
-        return true;
-    }
-    return settings_expects(group->settings, entry->name);
+    return reason != NAME_LEFT || !may_end(group, entry);
 }
 
 // A member's row waits for the topic, whose broker may be down while the group works. The
@@ -78,6 +77,7 @@ static bool view_member(const struct agent_group *group, const struct register_e
                                .state = observed->state,
                                .since_ms = row->since_ms,
                                .details = entry->details,
+                               .may_end = may_end(group, entry),
                                .entry = entry};
     if (row->state != observed->state && observed->seen_ms != 0) {
         view->since_ms = observed->seen_ms;

@@ -15,6 +15,7 @@ struct name_view {
     const char *details;   // compact JSON with some of `ip`, `version` and `tags`, or NULL
     enum name_state state; // online, asleep or offline
     bool is_station;
+    bool may_end; // a program that is not expected, so its graceful end is no outage
     // Offline, and not merely a program that has ended: one that is expected or has failed is
     // missing, as is any agent or station, unless it is muted.
     bool is_missing;
