@@ -178,6 +178,7 @@ struct register_entry {
             int64_t suspected_ns; // when a replaced session first reported again
             int64_t duplicate_ns; // two devices may be using the name until this time
             int64_t replay_ns;    // until then, a bridge may be repeating its retained messages
+            int64_t resumed_ms;   // when this agent published an event from before its takeover
             uint64_t watches;     // for the caller: a bit for each watch that has given this name
             uint32_t birth;       // for the caller: the number of a Sparkplug node's last birth
             uint32_t old_birth;   // and of the one before; 0: unknown

@@ -122,7 +122,11 @@ static void send_events(struct station_publisher *p)
             continue;
         }
         bool is_taken = p->ops->publish(names->context, entry);
-        entry->station.is_witnessed |= is_taken; // rule R4, also for the event of a stored row
+        // Rule R4: the event may be that of a stored row.
+        if (is_taken && !entry->station.is_witnessed) {
+            entry->station.is_witnessed = true;
+            entry->station.resumed_ms = p->stations->now.ms;
+        }
         p->events.batch[pace->sent].entry = is_taken ? entry : NULL;
         p->events.batch[pace->sent].serial = entry->row.serial;
         pace_send(pace, is_taken, now_of(p));

@@ -268,6 +268,16 @@ static bool contradicts_witness(const struct station_publisher *p,
     return name_is_joined(row->state) != name_is_joined(entry->row.state);
 }
 
+// Rule R4: an agent that was alone may have published the event of a stored row after that of the
+// newer `row`. The rows do not show this, because a stored event keeps its time.
+static bool has_published_after(const struct register_entry *entry, const struct register_row *row)
+{
+    if (row->known_ms >= entry->station.resumed_ms) {
+        return false;
+    }
+    return name_is_joined(row->state) != name_is_joined(entry->row.state);
+}
+
 // The publisher repeats the present state, with a serial above that of `row`.
 static void overrule(struct station_publisher *p, struct register_entry *entry,
                      const struct register_row *row)
@@ -312,7 +322,13 @@ void station_publisher_merge(struct station_publisher *p, struct register_entry 
 {
     struct name_register *names = &p->stations->names;
     const bool is_old = header->is_old || !header->publishes;
-    const struct register_row old = entry->row, row = merged(&old, other, is_old);
+    const struct register_row old = entry->row;
+    struct register_row row = merged(&old, other, is_old);
+    if (has_published_after(entry, &row)) {
+        row.is_doubted = true;
+        entry->station.resumed_ms = 0;
+        register_owe(names, entry, DEBT_SHARE);
+    }
     if (is_old && contradicts_witness(p, entry, &row)) {
         overrule(p, entry, &row);
     } else if (row.serial != old.serial || row.state != old.state) {

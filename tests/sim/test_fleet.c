@@ -543,6 +543,45 @@ START_TEST(the_topic_is_true)
 }
 END_TEST
 
+static void run_until_event(int name, bool is_join)
+{
+    const int64_t end_ns = trial.now_ns + SETTLE_NS;
+    while (trial.is_joined[name] != is_join) {
+        require(trial.now_ns < end_ns, "lacks its event", name);
+        run_for(NS_PER_MS);
+    }
+}
+
+// Rule R4. An agent crashes with an unsent leave. It returns alone after the station's next join,
+// publishes that leave, and is cut off before it can correct it.
+START_TEST(stored_event_is_corrected_after_its_agent_was_alone)
+{
+    struct agent *stale = &agents[0], *other = &agents[1];
+    uint64_t seed = 0;
+    do {
+        open_world(STORED, ++seed);
+    } while (trial.agent_count != 2 || !stale->publisher.publishes);
+    trial.fuse = 1;
+    kill_device(SCRIPT);
+    run_until_event(SCRIPT, false);
+    stale->is_running = false;
+    step_device(SCRIPT);
+    run_until_event(SCRIPT, true);
+    run_for(4 * GAP_NS);
+
+    other->is_cut = true;
+    repair_agent(stale);
+    run_until_event(SCRIPT, false);
+    stale->is_cut = true;
+    stale->acked_ns = REGISTER_NEVER;
+    repair_agent(other);
+    run_for(20 * GAP_NS);
+    repair_agent(stale);
+    run_for(SETTLE_NS);
+    check_true();
+}
+END_TEST
+
 static void add_case(Suite *suite, const char *name, enum kind kind)
 {
     TCase *worlds = tcase_create(name);
@@ -557,6 +596,10 @@ int main(void)
     add_case(suite, "R: steady agents", STEADY);
     add_case(suite, "R: stored", STORED);
     add_case(suite, "R: volatile", VOLATILE);
+    TCase *scripted = tcase_create("R4: stored event");
+    tcase_set_timeout(scripted, 0);
+    tcase_add_test(scripted, stored_event_is_corrected_after_its_agent_was_alone);
+    suite_add_tcase(suite, scripted);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
