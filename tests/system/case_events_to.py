@@ -7,7 +7,7 @@ import manual
 from cases import case
 from clock import check, now, require_virtual_clock, wait_until
 from mqtt import Tap
-from subscriber import Subscriber
+from subscriber import Subscriber, stored_agent
 from typed_host import TypedHost, broker_places
 from world import DEFAULTS, World
 
@@ -37,6 +37,28 @@ def events_to_follows_the_keepalive(world: World) -> None:
         world.node(name, "--events-to", broker.url, "--states", *options, url=bus, groups=[name])
         lines = world.wait("two connections", 10, lambda n=name: len(found := broker.connections(n)) >= 2 and found)
         check(all(f"k{keepalive})" in line for line in lines), lines)
+
+
+@case(seconds=30, timing=DEFAULTS)
+def leave_during_broker_outage_is_published_once(world: World) -> None:
+    """When the broker returns, each agent still takes the others for disconnected. Only one may publish."""
+    require_virtual_clock()
+    bus = world.url
+    broker = world.start_broker()
+    subscriber = Subscriber(world)
+    agents = [stored_agent(world, name, "--events-to", broker.url, url=bus) for name in "abc"]
+    member = world.node("x", url=bus)
+    subscriber.expect("join", "abcx", 30)
+    broker.kill()
+    member.terminate()
+    wait_until(now() + 20)  # longer than the wait of any rank
+    broker.start()
+    wait_until(now() + 3)  # a subscriber needs time to reconnect too
+    subscriber.reconnect()
+    subscriber.expect("leave", "x", 30)
+    wait_until(now() + 20)
+    agents[2].terminate()
+    subscriber.expect("leave", "c")
 
 
 @case(seconds=30, timing=DEFAULTS, slack=0.05)

@@ -52,6 +52,10 @@ class Subscriber:
     def expect_nothing(self):
         check(not self.collect(), f"the topic also has {self.waiting[:5]}")
 
+    def reconnect(self):
+        self.collect()
+        self.tap, self.read = self.world.tap(self.topic), 0
+
     @contextlib.contextmanager
     def broker_restart(self, agents, reconnecting=15):
         """The broker sends all wills as it stops. The agents return only after this subscriber."""
@@ -60,11 +64,10 @@ class Subscriber:
         for agent in agents:
             self.world.await_event("link-down", 10, stopped, node=agent)
         yield
-        self.collect()
         for agent in agents:
             agent.freeze()
         self.world.broker.start()
-        self.tap, self.read = self.world.tap(self.topic), 0
+        self.reconnect()
         for agent in agents:
             agent.thaw()
         for agent in agents:

@@ -177,6 +177,9 @@ static void update_facts(struct group_register *self)
     facts->traits = register_traits(self);
     facts->is_ordered = self->link == link && brokers.exists;
     facts->is_observer = !self->is_member;
+    // Rule T4: the waits begin when the broker returns. Each agent then takes the others for
+    // disconnected, and so itself for the first.
+    const bool has_returned = brokers.is_up && !facts->is_connected;
     facts->is_connected = brokers.is_up;
     facts->is_acked = acked_ns == 0 || acked_ns >= self->published_ns;
     update_outcome(self);
@@ -184,7 +187,7 @@ static void update_facts(struct group_register *self)
     facts->timeout_ns = timeout_ns(group, self->members.names.counts[NAME_ONLINE]);
     facts->leave_after_ns = MAX(group->settings->leave_after_ns, 0);
     facts->forget_ns = group->agent->settings->forget_ns;
-    if (brokers.outages != self->outages) {
+    if (has_returned || brokers.outages != self->outages) {
         self->outages = brokers.outages;
         step(self, (struct member_input){.type = MEMBER_INPUT_OUTAGE});
     }

@@ -126,7 +126,7 @@ enum member_input_type {
     MEMBER_INPUT_STATION, // the name is a station's, and has no events as a member; field: name
     MEMBER_INPUT_FORGET,  // on all agents; ignored unless the name is offline; field: name
     MEMBER_INPUT_TELL,    // any application message; fields: name, message, len
-    MEMBER_INPUT_OUTAGE,  // a connection to the broker was lost
+    MEMBER_INPUT_OUTAGE,  // a connection to the broker was lost, or has returned
     MEMBER_INPUT_STOP,    // this agent leaves the group; the last input; field: back_by_ns
 };
 
