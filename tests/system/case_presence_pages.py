@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: MIT
 """The pages that set up presence, from their first command to their last. The agents have the default times."""
 
+import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -141,6 +143,12 @@ def page_of_serf(world: World) -> None:
     await_output(first, "cat unfiltered", "actor.office")
     await_output(first, "cat filtered", "deploy")
     check(first.run("sort -u filtered") == "deploy\n", "the filter lets our packets pass")
+    await_output(first, "actorctl is-leader && echo leads", "leads")
+    program.may_end = True
+    os.killpg(program.process.pid, signal.SIGINT)
+    await_line(world, subscriber, "leave.*member.: *.program")
+    first.run(manual.block("serf-leader"))
+    await_line(world, first.start(command), "leader: me")
 
 
 @case(seconds=15, timing=DEFAULTS, slack=0.05)
