@@ -8,7 +8,7 @@ import signal
 import sys
 
 from case_faults import start_second
-from cases import case
+from cases import RETRANSMISSION, case
 from clock import check, now
 from lan import Host, Lan
 from mqtt import packet, text
@@ -150,7 +150,7 @@ def end_during_outage(world: World, lan: Lan, node: Node, end) -> None:
     lan.heal()
 
 
-@case(seconds=10, timing=NAMED)
+@case(seconds=10, timing=NAMED, real_clock=RETRANSMISSION)
 def restart_during_outage(world: World) -> None:
     """An agent that ends while it is cut off leaves no packets in the kernel, which its successor would take for
     another process of its name. Without an outage, the broker receives its DISCONNECT."""
@@ -175,7 +175,7 @@ def restart_during_outage(world: World) -> None:
     mosquitto.kill()
 
 
-@case(seconds=10, timing=NAMED)
+@case(seconds=10, timing=NAMED, real_clock=RETRANSMISSION)
 def restart_during_outage_with_tunnel(world: World) -> None:
     """No packets remain if the agent uses its loopback tunnel, as for two connections to a named WebSocket server."""
     lan = Lan(2)

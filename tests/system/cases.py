@@ -27,6 +27,7 @@ CASES: list[Case] = []
 # The usual reasons for the real clock.
 SERF = "Serf, like all Go programs, reads the kernel's clock"
 ADDRESS_LIFETIME = "the kernel ends the lifetime of a floating address by its own clock"
+RETRANSMISSION = "a connection counts as stalled after a retransmission, which the kernel times"
 LOOP_NOT_BLOCKED = "computing takes no virtual time, so a blocked loop would not show"
 FLOOD = "a flood always has a runnable thread, so the virtual clock would stand"
 
