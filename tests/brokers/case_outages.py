@@ -152,8 +152,10 @@ def lose_a_server(world, takes_publisher):
     world.broker = servers[0]
     subscriber = Subscriber(world)
     lost = servers[2]
+    # doc/clusters.md gives members a `leave-after`; this is the stations' default. If the lost server has led the
+    # stream of messages, clients of the other servers lose their connections too.
     for name, server in ("a", lost if takes_publisher else servers[0]), ("b", servers[1]):
-        stored_agent(world, name, "--stations", groups=[GROUP], url=server.url)
+        stored_agent(world, name, "--stations", "--leave-after", "30", groups=[GROUP], url=server.url)
         world.wait(f"join of {name}", 60, lambda name=name: name in subscriber.count("join"))
     fleet = Fleet([server.port for server in servers], 1000, 15, GROUP)
     world.stack.callback(fleet.close)
