@@ -110,7 +110,7 @@ def page_of_serf(world: World) -> None:
     if shutil.which("serf") is None:
         raise Skip("serf is not installed")
     world.start_broker()
-    gossip = {name: f"127.0.0.1:{free_port()}" for name in ("host1", "host2")}
+    gossip = {name: f"127.0.0.1:{free_port()}" for name in ("host1", "host2", "bystander")}
     key = subprocess.check_output(["serf", "keygen"], text=True).strip()
     places = {**broker_places(world.broker.port), **{f'"{name}"': f'"{at}"' for name, at in gossip.items()}}
     places |= {'"KEY"': f'"{key}"', "/usr/local/bin/handler": "printenv SERF_USER_EVENT >>filtered"}
@@ -121,15 +121,15 @@ def page_of_serf(world: World) -> None:
         hosts.append(host)
         host.run(manual.block("serf-config"))
         options = f"-config-dir=/etc/serf -node={name} -bind={address} -rpc-addr={rpc}"
-        if name == "host1":  # the agent of host2 will stop, which can crash a Serf that is running a handler
-            host.write("etc/serf/handlers.json", manual.block("serf-handler"))
+        host.write("etc/serf/handlers.json", manual.block("serf-handler"))
+        if name == "bystander":  # it has no node, since one that stops beside such a handler can crash Serf
             options += " -event-handler='printenv SERF_USER_EVENT >>unfiltered'"
         host.start(f"serf agent {options}")
         await_output(host, f"serf members -rpc-addr={rpc}", "host1")
         host.run(f"serf event -rpc-addr={rpc} deploy")
-    first = hosts[0]
+    first, second, bystander = hosts
     subscriber = first.start(manual.block("serf-subscribe"))
-    for host in hosts:
+    for host in (first, second):
         host.run(manual.block("serf-agent"))
         agents.append(host.start_actord())
     source, command = manual.blocks("serf-program")
@@ -140,7 +140,7 @@ def page_of_serf(world: World) -> None:
     agents[1].terminate()
     await_line(world, program, "leave: host2")
     await_line(world, subscriber, "leave.*member.: *.host2")
-    await_output(first, "cat unfiltered", "actor.office")
+    await_output(bystander, "cat unfiltered", "actor.office")
     await_output(first, "cat filtered", "deploy")
     check(first.run("sort -u filtered") == "deploy\n", "the filter lets our packets pass")
     await_output(first, "actorctl is-leader && echo leads", "leads")
