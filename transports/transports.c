@@ -82,3 +82,17 @@ void transport_doubt_record(const struct actor_transport_ops *ops,
     (void)name;
 #endif
 }
+
+void transport_prepare_leave(const struct actor_transport_ops *ops,
+                             struct actor_transport *transport, const char *group)
+{
+#ifdef HAVE_SERF
+    if (ops == &transport_serf) {
+        transport_serf_prepare_leave(transport, group);
+    }
+#else
+    (void)ops;
+    (void)transport;
+    (void)group;
+#endif
+}

@@ -7,6 +7,7 @@ from typing import Any, Sequence
 
 import case_faults
 import case_turns
+import messagepack
 import referee
 from case_presence import await_said, check_said
 from case_udp import await_own_turns, check_ended_by_link, check_one_rotation
@@ -171,6 +172,48 @@ def farewell_serf(world: World) -> None:
     second.wait(3)
     agent.terminate(signal.SIGINT)
     check_said(world, [first], "b", 0, "new", "left")
+
+
+class RequestRecorder(Proxy):
+    """Between a node and its Serf agent. Records the bodies and headers of requests on the packets' connection."""
+
+    def __init__(self, port: int) -> None:
+        self.items: list[dict[str, Any]] = []
+        super().__init__(port)
+
+    def forward(self, pair: Pair, source: socket.socket, sink: socket.socket) -> None:
+        if source is not self.pairs[0].node:
+            super().forward(pair, source, sink)
+            return
+
+        def take(count: int) -> bytes:
+            data = source.recv(count, socket.MSG_WAITALL)
+            if len(data) < count:
+                raise EOFError
+            return data
+
+        with contextlib.suppress(OSError, EOFError):
+            while True:
+                self.items.append(messagepack.Reader(take).item())
+                sink.sendall(messagepack.encode(self.items[-1]))
+        pair.close()
+
+
+@case(seconds=15, long_lease=True, real_clock=SERF)
+def unsubscribe_before_goodbye_serf(world: World) -> None:
+    """Replies to a goodbye would crash the Serf agent if they met the end of the node's stream."""
+    agent = start_agents(world, "a").agents["a"]
+    recorder = RequestRecorder(agent.rpc)
+    world.stack.callback(recorder.close)
+    world.urls["a"] = agent.url.replace(f":{agent.rpc}", f":{recorder.server.getsockname()[1]}")
+    (node,) = world.group("a", "--never")
+    world.await_turns(2)  # its beacon has come back, and the next is a cycle away
+    node.terminate()
+    check(node.wait(3) == 0, node.log)
+    stream = next(item["Seq"] for item in recorder.items if item.get("Command") == "stream")
+    check({"Stop": stream} in recorder.items, "the stream has lasted as long as the connection")
+    later = recorder.items[recorder.items.index({"Stop": stream}):]
+    check(any(item.get("Name") == "actor.g" for item in later), f"no goodbye follows: {later}")
 
 
 @case(seconds=45, long_lease=True, real_clock=SERF)

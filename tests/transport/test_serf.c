@@ -571,6 +571,84 @@ START_TEST(waits_for_its_last_event_before_it_leaves)
 }
 END_TEST
 
+START_TEST(unsubscribes_before_its_goodbye_and_awaits_no_echo)
+{
+    struct host a;
+    struct fake_agent fake;
+    start_fake(&a, &fake);
+    uint64_t first = fake.stream;
+    transport_serf_prepare_leave(a.transport, "g");
+    host_say(&a, "g", "bye");
+    RUN_UNTIL(fake.events == 1, SOON_MS);
+    ck_assert_uint_eq(fake.stopped, first);
+    host_leave(&a, "g");
+
+    host_join(&a, "g");
+    settle(&a);
+    ck_assert_uint_ne(fake.stream, first);
+    fake_agent_send_event(&fake, "actor.g", 2, "again");
+    RUN_UNTIL(a.messages == 1, SOON_MS);
+    host_leave(&a, "g");
+    RUN_UNTIL(fake.stopped == fake.stream, SOON_MS);
+    stop_fake(&a, &fake);
+}
+END_TEST
+
+START_TEST(sends_its_goodbye_before_an_abrupt_close)
+{
+    struct host a;
+    struct fake_agent fake;
+    start_fake(&a, &fake);
+    fake.ignored = "stop"; // a second answer would meet a reset connection
+    transport_serf_prepare_leave(a.transport, "g");
+    host_say(&a, "g", "bye");
+    host_close(&a, false);
+    RUN_UNTIL(fake.events == 1, SOON_MS);
+    stop_fake(&a, &fake);
+}
+END_TEST
+
+START_TEST(waits_for_the_echo_on_its_old_stream_after_a_rejoin)
+{
+    struct host a;
+    struct fake_agent fake;
+    start_fake(&a, &fake);
+    uint64_t first = fake.stream;
+    host_say(&a, "g", "bye");
+    host_leave(&a, "g");
+    host_join(&a, "g");
+    host_say(&a, "g", "hello");
+    settle(&a);
+    fake_agent_send_event(&fake, "actor.g", 2, "hello");
+    RUN_UNTIL(a.messages == 1, SOON_MS);
+    settle(&a);
+    ck_assert_uint_eq(fake.stopped, 0);
+    fake.stream = first;
+    fake_agent_send_event(&fake, "actor.g", 2, "hello");
+    RUN_UNTIL(fake.stopped == first, SOON_MS);
+    ck_assert_int_eq(a.messages, 1);
+    stop_fake(&a, &fake);
+}
+END_TEST
+
+START_TEST(stays_subscribed_while_an_earlier_echo_is_due)
+{
+    struct host a;
+    struct fake_agent fake;
+    start_fake(&a, &fake);
+    host_say(&a, "g", "earlier");
+    transport_serf_prepare_leave(a.transport, "g");
+    host_say(&a, "g", "bye");
+    host_leave(&a, "g");
+    settle(&a);
+    ck_assert_int_eq(fake.events, 2);
+    ck_assert_uint_eq(fake.stopped, 0);
+    fake_agent_send_event(&fake, "actor.g", 2, "bye");
+    RUN_UNTIL(fake.stopped == fake.stream, SOON_MS);
+    stop_fake(&a, &fake);
+}
+END_TEST
+
 START_TEST(waits_for_no_event_that_was_refused)
 {
     struct host a;
@@ -844,6 +922,10 @@ int main(void)
     tcase_add_test(tests, tells_that_an_event_is_refused);
     tcase_add_test(tests, waits_for_its_last_event_before_it_closes);
     tcase_add_test(tests, waits_for_its_last_event_before_it_leaves);
+    tcase_add_test(tests, unsubscribes_before_its_goodbye_and_awaits_no_echo);
+    tcase_add_test(tests, sends_its_goodbye_before_an_abrupt_close);
+    tcase_add_test(tests, waits_for_the_echo_on_its_old_stream_after_a_rejoin);
+    tcase_add_test(tests, stays_subscribed_while_an_earlier_echo_is_due);
     tcase_add_test(tests, waits_for_no_event_that_was_refused);
     tcase_add_test(tests, leaves_gossip_the_time_that_it_needs);
     tcase_add_test(tests, drops_the_oldest_that_waits_to_be_sent);

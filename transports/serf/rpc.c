@@ -316,18 +316,23 @@ uint64_t serf_rpc_stream(struct serf_rpc *rpc, const char *first, const char *se
     return stream;
 }
 
-static uint64_t stop(struct serf_rpc *rpc, uint64_t stream)
+static uint64_t pack_stop(struct serf_rpc *rpc, uint64_t stream)
 {
     uint64_t seq = begin_request(rpc, SERF_STOP, "stop", 1);
     pack_text(rpc, "Stop");
     msgpack_pack_uint64(&rpc->packer, stream);
-    flush(rpc);
     return seq;
 }
 
 void serf_rpc_stop(struct serf_rpc *rpc, uint64_t stream)
 {
-    stop(rpc, stream);
+    pack_stop(rpc, stream);
+    flush(rpc);
+}
+
+void serf_rpc_stop_with_next(struct serf_rpc *rpc, uint64_t stream)
+{
+    pack_stop(rpc, stream);
 }
 
 void serf_rpc_watch(struct serf_rpc *rpc, const char *event)
@@ -399,7 +404,8 @@ void serf_rpc_probe(struct serf_rpc *rpc)
 {
     rpc->probe_again = rpc->probe != 0;
     if (rpc->probe == 0) {
-        rpc->probe = stop(rpc, 0); // stream 0 does not exist, so stopping it has no effect
+        rpc->probe = pack_stop(rpc, 0); // stream 0 does not exist, so stopping it has no effect
+        flush(rpc);
     }
 }
 

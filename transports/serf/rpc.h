@@ -95,6 +95,8 @@ bool serf_rpc_auth(struct serf_rpc *rpc, const char *key, const char *file);
 // the names, the stream has all user events. Returns the stream ID.
 uint64_t serf_rpc_stream(struct serf_rpc *rpc, const char *first, const char *second);
 void serf_rpc_stop(struct serf_rpc *rpc, uint64_t stream);
+// The same in one write with the next request, which then need not wait for the loop to run.
+void serf_rpc_stop_with_next(struct serf_rpc *rpc, uint64_t stream);
 // Subscribes to membership changes, and to the user event of that name. Call once per connection.
 void serf_rpc_watch(struct serf_rpc *rpc, const char *event);
 void serf_rpc_stats(struct serf_rpc *rpc);

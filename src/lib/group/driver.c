@@ -529,6 +529,9 @@ static void update_groups(struct actor *actor, int64_t now_ns)
 
 void driver_step(struct actor *actor, const struct input *input)
 {
+    if (input->type == INPUT_STOP && link_is_open(actor->link)) {
+        transport_prepare_leave(actor->link->ops, actor->link->transport, actor->group);
+    }
     deliver_ack(actor, input->now_ns);
     update_wall_clock(actor, input->now_ns);
     volunteer_if_strict(actor, input->now_ns);
