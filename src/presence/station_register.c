@@ -526,8 +526,16 @@ struct register_entry *station_register_receive(struct station_register *s, cons
 
 // --- Rows ----------------------------------------------------------------------------------------
 
+// Whether the last report has run out, or nearly: agents receive it at slightly different times.
+static bool is_overdue(const struct station_register *s, const struct observation *observed)
+{
+    const int64_t slack_ns = observed->for_s * NS_PER_S / REGISTER_SLACK_PARTS;
+    return s->now.ns + slack_ns >= observed->deadline_ns - s->leave_after_ns;
+}
+
 // Rule R4: whether this agent's own evidence stands against the row that the entry has received.
-static bool outweighs_row(const struct register_entry *entry, bool is_old)
+static bool outweighs_row(const struct station_register *s, const struct register_entry *entry,
+                          bool is_old)
 {
     const struct observation *observed = &entry->observed;
     const bool is_alive = observed->is_present && name_is_joined(observed->state);
@@ -535,9 +543,9 @@ static bool outweighs_row(const struct register_entry *entry, bool is_old)
     if (entry->row.state == NAME_FORGOTTEN && entry->row.owes_event && observed->for_s == 0) {
         return false;
     }
-    // Accept a leave, unless a report contradicts it.
+    // Accept a leave, unless a report contradicts it. An overdue one is the cause of a new leave.
     if (!name_is_joined(entry->row.state)) {
-        return station_is_reporting(entry);
+        return station_is_reporting(entry) && (is_old || !is_overdue(s, observed));
     }
     if (is_old) {
         return observed->is_present;
@@ -580,7 +588,7 @@ void station_register_follow(struct station_register *s, struct register_entry *
 {
     struct observation *observed = &entry->observed;
     entry->ended_ns = s->now.ns - memo->age_ms * NS_PER_MS;
-    if (outweighs_row(entry, is_old)) {
+    if (outweighs_row(s, entry, is_old)) {
         return;
     }
     if (name_is_joined(entry->row.state)) {

@@ -474,6 +474,39 @@ START_TEST(same_file_and_clock_give_another_identifier)
 }
 END_TEST
 
+// Another publisher's leave arrives this long after a report for 100 s, and then the broker
+// restarts. Returns the number of joins that follow without a further report.
+static int count_joins_after_leave(double silent_s)
+{
+    const struct station_message message = {.state = NAME_ONLINE, .for_s = 100};
+    struct register_entry *entry = station_register_receive(&agent.stations, "x", &message);
+    run(silent_s);
+    ck_assert_int_eq(entry->row.state, NAME_ONLINE);
+    struct register_row row = entry->row;
+    row.state = NAME_OFFLINE;
+    row.reason = NAME_EXPIRED;
+    row.serial = row.known_ms = row.since_ms = now().ms;
+    station_publisher_merge(&agent.publisher, entry, &(struct station_header){.publishes = true},
+                            &row, &(struct register_memo){0});
+    agent.joins = 0;
+    station_publisher_connect(&agent.publisher, false);
+    station_publisher_connect(&agent.publisher, true);
+    run(30);
+    return agent.joins;
+}
+
+START_TEST(leave_just_before_the_own_timeout_is_accepted)
+{
+    ck_assert_int_eq(count_joins_after_leave(220 + LEAVE_AFTER_S - 0.1), 0);
+}
+END_TEST
+
+START_TEST(leave_despite_a_valid_report_is_corrected)
+{
+    ck_assert_int_eq(count_joins_after_leave(200), 1);
+}
+END_TEST
+
 START_TEST(row_of_a_sleeper_keeps_the_identifier_of_its_join)
 {
     work_sleep_and_wake();
@@ -769,6 +802,8 @@ int main(void)
     add_case(suite, "R7: second sleep", second_sleep_is_regular_however_long_the_station_was_awake);
     add_case(suite, "R7: session", will_of_another_session_waits_for_the_promise);
     add_case(suite, "R8: identifier", same_file_and_clock_give_another_identifier);
+    add_case(suite, "R4: overdue report", leave_just_before_the_own_timeout_is_accepted);
+    add_case(suite, "R4: valid report", leave_despite_a_valid_report_is_corrected);
     add_case(suite, "R8: sleeper", row_of_a_sleeper_keeps_the_identifier_of_its_join);
     add_case(suite, "R10: state topic", restless_sleeper_changes_its_state_every_two_seconds);
     add_case(suite, "R12: pace", failure_halves_the_batch_and_doubles_the_pause);
