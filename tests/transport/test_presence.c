@@ -312,6 +312,28 @@ START_TEST(whoever_leaves_is_not_announced_again)
 }
 END_TEST
 
+static void wake_and_close(uv_async_t *wakeup)
+{
+    uv_async_send(wakeup);
+    uv_close((uv_handle_t *)wakeup, NULL);
+}
+
+// The worker's last wake-up can stay unread. A test that spun on it would stop the virtual clock.
+START_TEST(a_closed_host_does_not_end_a_wait)
+{
+    struct host a;
+    uv_async_t wakeup;
+    host_prepare(&a, &transport_mqtt, "a");
+    ck_assert_int_eq(uv_async_init(&a.loop, &wakeup, wake_and_close), 0);
+    uv_async_send(&wakeup);
+    RUN_UNTIL(!uv_loop_alive(&a.loop), SOON_MS);
+    int64_t start_ns = now_ns();
+    hosts_turn(50);
+    ck_assert_int_ge(now_ns() - start_ns, INT64_C(50000000));
+    host_stop(&a);
+}
+END_TEST
+
 // --- Many at once --------------------------------------------------------------------------------
 
 static bool has_no_chance; // so each random time is half of what it may be
@@ -492,6 +514,7 @@ int main(void)
     add(suite, whoever_is_asked_announces_itself_again);
     add(suite, whoever_is_not_named_need_not_answer);
     add(suite, whoever_leaves_is_not_announced_again);
+    add(suite, a_closed_host_does_not_end_a_wait);
     add_loop(suite, in_a_crowd_a_node_greets_where_it_hears_nobody, 3);
     add(suite, the_broker_forgets_what_is_kept_for_a_time);
     add(suite, what_others_say_there_does_no_harm);
