@@ -137,7 +137,7 @@ def library_dependencies(package: pathlib.Path) -> str:
 
 
 def source_system(keep: pathlib.Path) -> pathlib.Path:
-    """The same system, with the packages that ./demo and ./check install downloaded into apt's cache."""
+    """A system without actord's dependencies. What ./demo and ./check install is only in apt's cache."""
     root = minimal_system(keep)
     satisfy(root, GUEST_PACKAGES)
     listed = (ROOT / "packages").read_text()

@@ -480,7 +480,7 @@ def prepare(keep: pathlib.Path, part: str, directory: pathlib.Path) -> tuple[pat
         packages = {"new": image.current_package(keep)}
         system = image.extended_system(keep, packages["new"], part, database.PACKAGES)
     else:
-        packages, system = {}, image.source_system(keep / "core" if part == "core" else keep)
+        packages, system = {}, image.source_system(keep / part)
         image.clone(directory / "shared" / "actord")
     for age, package in packages.items():
         (directory / "shared" / age).mkdir()
