@@ -95,7 +95,7 @@ def run(stack: contextlib.ExitStack) -> None:
     say(f"the agent of {name} is stopped gracefully, as for maintenance")
     site.agents[name].terminate()
     site.await_server(but=name)
-    say("that is all; doc/services.md does this with nginx and a floating address")
+    say("that is all; doc/failover/services.md does this with nginx and a floating address")
 
 
 def main() -> int:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Shards: work items that the nodes of a group divide evenly (doc/shards.md).
+// Shards: work items that the nodes of a group divide evenly (doc/optional/shards.md).
 //
 // - ACTOR_EVENT_SHARD: this node may work on a shard. `shard` is its name, `shard_number` its
 //   position in the layout from 0, and `epoch` a fencing token that grows with each new owner. The

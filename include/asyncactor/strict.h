@@ -150,9 +150,9 @@ void actor_strict_keep_leadership(struct actor_strict *strict, bool keep);
 // the callback. `index` is the call's log index, which only grows and is a lock's fencing token.
 typedef void actor_answer_fn(void *context, int result, const void *answer, size_t len,
                              uint64_t index);
-// Calls an operation on the object "KIND/NAME" (doc/objects.md) or on a custom object. `arguments`
-// is a CBOR array, or NULL for none. The callback runs when a majority has stored the call and this
-// member has applied it. Errors: ACTOR_EINVAL for a malformed call, and ACTOR_ENOMEM.
+// Calls an operation on the object "KIND/NAME" (doc/optional/objects.md) or on a custom object.
+// `arguments` is a CBOR array, or NULL for none. The callback runs when a majority has stored the
+// call and this member has applied it. Errors: ACTOR_EINVAL for a malformed call, and ACTOR_ENOMEM.
 int actor_call(struct actor_strict *strict, const char *object, const char *operation,
                const void *arguments, size_t len, int64_t timeout_ns, actor_answer_fn *on_answer,
                void *context);

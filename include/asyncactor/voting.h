@@ -53,7 +53,7 @@ const char *actor_redundancy_name(enum actor_redundancy redundancy);
 // A reason why the redundancy is not full. Only the library allocates this struct.
 struct actor_weakness {
     enum actor_redundancy redundancy;
-    const char *code; // a stable identifier; doc/failures.md lists them
+    const char *code; // a stable identifier; doc/failover/failures.md lists them
     const char *text; // the cause and its consequence
     const char *remedy;
 };

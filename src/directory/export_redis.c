@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Exports each group's nodes and their addresses to Redis. A single transaction writes the whole
 // list, so readers never see a partial update. Also polls the keys that other programs write.
-// doc/directory.md lists the keys.
+// doc/optional/directory.md lists the keys.
 #include "daemon/agent/module.h"
 
 #include "daemon/base/log.h"

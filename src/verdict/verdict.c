@@ -30,8 +30,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_NO_LEADER] =
         {"no-leader", LEVEL_FAILED, false,
          "start, enable or repair enough members; `actorctl why` shows the election"},
-    [CAUSE_VOTING_UNSAFE] = {"voting-unsafe", LEVEL_FAILED, false,
-                             "act before the network splits; see Voting in doc/failures.md"},
+    [CAUSE_VOTING_UNSAFE] =
+        {"voting-unsafe", LEVEL_FAILED, false,
+         "act before the network splits; see Voting in doc/failover/failures.md"},
     [CAUSE_WATCHDOG_MISSING] = {"watchdog-missing", LEVEL_FAILED, false,
                                 "set `watchdog` on all hosts or none; on one with release 0.4.0, "
                                 "upgrade or run `actorctl disable`"},

@@ -19,7 +19,7 @@ type outcome struct {
 
 var impossible = outcome{}
 
-// stepCounter, stepEntry and stepQueue tell what doc/objects.md says of an operation: the state after it,
+// stepCounter, stepEntry and stepQueue tell what doc/optional/objects.md says of an operation: the state after it,
 // and its outcome.
 
 func stepCounter(state any, o *Operation) (any, outcome) {

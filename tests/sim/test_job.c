@@ -17,7 +17,7 @@ enum { SEEDS = 40 };
 
 #define FOR_GOOD (1000 * S)
 #define GRACE_NS (6 * S)
-#define PROMPT_NS (2800 * MS) // the failover bounds of doc/failures.md
+#define PROMPT_NS (2800 * MS) // the failover bounds of doc/failover/failures.md
 #define SILENT_NS (5800 * MS)
 
 // A case may change these before it calls serve().

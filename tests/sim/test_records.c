@@ -134,7 +134,7 @@ static void expect_true_members(int64_t joins_ns, int64_t leaves_ns)
     expect_by(start_ns + leaves_ns, false);
 }
 
-// The next two are the bounds that doc/failures.md states.
+// The next two are the bounds that doc/failover/failures.md states.
 static int64_t asking_ns(void)
 {
     return 3 * trial.keepalive_ns / 2 + 7 * GAP_NS;

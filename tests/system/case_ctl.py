@@ -218,6 +218,6 @@ def ctl_words(world: World) -> None:
     check(complete("") == commands, f"{complete('')}")
     known = {word for command in commands for word in complete(command, "-")}
     check(known == set(options), f"{known} are not {options}")
-    manual = (ROOT / "doc/actorctl.1").read_text().replace("\\-", "-")
+    manual = (ROOT / "doc/man/actorctl.1").read_text().replace("\\-", "-")
     missing = [word for word in commands + options if not re.search(rf"(?<![a-z-]){word}(?![a-z-])", manual)]
     check(not missing, f"the manual lacks {missing}")

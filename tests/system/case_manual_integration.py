@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Runs the code blocks of doc/strict.md, doc/api.md and doc/directory.md, with the example hosts and paths replaced."""
+"""Runs the code blocks of doc/optional/strict.md, doc/api.md and doc/optional/directory.md, with the example hosts and paths replaced."""
 
 import contextlib
 import getpass

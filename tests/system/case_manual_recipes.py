@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Runs doc/recipes.md and the keepalived example of doc/migrating.md on two hosts.
+"""Runs doc/failover/recipes.md and the keepalived example of doc/migrating.md on two hosts.
 
 tests/containers runs the container's recipe, and tests/systemd the broker's."""
 

@@ -14,9 +14,10 @@ from world import World
 STRING = r'"(?:[^"\\]|\\.)*"'
 TOKEN = re.compile(rf"{STRING}|'(?:[^'\\]|\\.)'|\w+|.", re.DOTALL)
 FENCED_BLOCK = re.compile(r"^```.*?^```$", re.DOTALL | re.MULTILINE)
-MANUAL = ("README.md", "doc/protocol/*.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "doc/*.md")
+MANUAL = ("README.md", "doc/protocol/*.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "doc/*.md", "doc/failover/*.md",
+          "doc/optional/*.md")
 PAGES = (*MANUAL, "bindings/*/*.md", "tests/*/*.md")
-MAN_PAGES = ("doc/*.[1-8]", "doc/*.[1-8].in")
+MAN_PAGES = ("doc/man/*.[1-8]", "doc/man/*.[1-8].in")
 
 
 def compare(subject: str, documented: set, implemented: set) -> None:
@@ -205,7 +206,7 @@ def reference_links(world: World) -> None:
               for page in files(*PAGES) for target, anchor in links(page, page.read_text())
               if not target.exists() or (anchor and target.suffix == ".md" and anchor not in anchors(target))]
     broken += [f"{page.relative_to(ROOT)} -> {name}" for page in files(*MAN_PAGES)
-               for name in re.findall(r"doc/[\w-]+\.md", page.read_text().replace("\\-", "-"))
+               for name in re.findall(r"doc/[\w/-]+\.md", page.read_text().replace("\\-", "-"))
                if not (ROOT / name).exists()]
     broken += [f"{page.relative_to(ROOT)} -> {target.name}, which is troff; name it as `man PAGE`"
                for page in files(*PAGES) for target, _ in links(page, page.read_text()) if target in man_pages]

@@ -20,7 +20,7 @@ from processes import free_port
 from reloading import Agent, Settings, quoted, shell
 from world import World, side_by_side
 
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "doc" / "actord.8.in"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "doc" / "man" / "actord.8.in"
 IN_PLACE, REJOIN, RESTART = "In place", "Rejoin", "Restart"
 NOT_IN_FILES = {"config", "check", "print-services", "version", "help", "usage"}
 BATCHES = 12

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A service follows the steady role: stop before start, and failover (doc/services.md)."""
+"""A service follows the steady role: stop before start, and failover (doc/failover/services.md)."""
 
 import http.client
 import itertools

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Strict groups: a leader by majority, and what all members share (doc/strict.md)."""
+"""Strict groups: a leader by majority, and what all members share (doc/optional/strict.md)."""
 import pathlib
 import re
 import statistics

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A service stops only for a successor that can start, and never runs beside it (doc/services.md)."""
+"""A service stops only for a successor that can start, and never runs beside it (doc/failover/services.md)."""
 
 import os
 import signal

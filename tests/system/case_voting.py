@@ -132,7 +132,7 @@ def voting_two_witnesses(world: World) -> None:
 
 @case(seconds=60, timing=STEADY)
 def voting_manual_steps(world: World) -> None:
-    """The steps of doc/operating.md turn voting on, add and remove a voter, and replace the witness."""
+    """The steps of doc/failover/operating.md turn voting on, add and remove a voter, and replace the witness."""
     require_ctl()
     broker = world.start_broker()
     pair = manual.block("voting").replace("mqtt://broker.example", broker.url).replace("group web", "group g")

@@ -13,7 +13,7 @@ import sys
 import textwrap
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGES = ("README.md", "doc/*.md", "bindings/python/README.md")
+PAGES = ("README.md", "doc/*.md", "doc/failover/*.md", "doc/optional/*.md", "bindings/python/README.md")
 FENCED = re.compile(r"^( *)```([^\n]*)\n(.*?)^\1```$", re.DOTALL | re.MULTILINE)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The steps of the part `operating`: the upgrade of a voting pair, and the host changes of doc/operating.md."""
+"""The steps of the part `operating`: the upgrade of a voting pair, and the host changes of doc/failover/operating.md."""
 
 import itertools
 from collections.abc import Callable
@@ -30,7 +30,7 @@ def previous_tutorial(pair: Pair) -> None:
 def upgrade(pair: Pair) -> None:
     """the steps of NEWS upgrade that pair with one short interruption, and nginx never runs twice"""
     commands, news = manual.block("operating-upgrade"), (ROOT / "NEWS").read_text()
-    check(all(line in news for line in commands.splitlines()), "NEWS has other steps than doc/operating.md")
+    check(all(line in news for line in commands.splitlines()), "NEWS has other steps than doc/failover/operating.md")
     leader, standby = await_full_redundancy(pair)
     for guest in pair.guests:
         guest.write("/run/systemd/system/nginx.service.d/log.conf", NGINX_LOG)

@@ -64,7 +64,7 @@ class Pair:
 
 
 def set_up(pair: Pair) -> None:
-    """doc/services.md, typed literally: one file and one command"""
+    """doc/failover/services.md, typed literally: one file and one command"""
     for guest in pair.guests:
         guest.host.ip(f"address add 2001:db8::{guest.host.number}/64 dev eth0")
         guest.run(f"dpkg -i {pair.package}")

@@ -281,7 +281,7 @@ def profiles(site: Site) -> None:
 
 
 def backup_and_restore(site: Site) -> None:
-    """a backup appears in the caller's /tmp and home, and is restored as doc/strict.md says"""
+    """a backup appears in the caller's /tmp and home, and is restored as doc/optional/strict.md says"""
     guest = site.guests[0]
     store = 'group jobs { strict = "/var/lib/actord/kept.db" strict-expect = %d }'
     guest.write("/etc/actord/actord.conf", store % 1)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The steps of the part `tutorial`: doc/tutorial.md, and the recipe that needs systemd."""
+"""The steps of the part `tutorial`: doc/failover/tutorial.md, and the recipe that needs systemd."""
 
 import itertools
 import re
@@ -27,7 +27,7 @@ def type_block(guest: Guest, commands: str, expected: str) -> None:
 
 
 def type_tutorial(pair: Pair) -> None:
-    """doc/tutorial.md, typed literally, prints what the page shows"""
+    """doc/failover/tutorial.md, typed literally, prints what the page shows"""
     type_blocks(pair, manual.blocks("tutorial"), pair.package)
 
 
@@ -90,7 +90,7 @@ def readme_block(pair: Pair) -> None:
 
 
 def broker_recipe(pair: Pair) -> None:
-    """doc/recipes.md: a standby MQTT broker takes over after a power cut"""
+    """doc/failover/recipes.md: a standby MQTT broker takes over after a power cut"""
     for guest in pair.guests:
         guest.write("/etc/mosquitto/conf.d/lan.conf", LISTENER)
         guest.write(CONFIG, manual.block("recipe-broker"))

@@ -545,14 +545,14 @@ START_TEST(the_table_tells_how_to_call)
 }
 END_TEST
 
-// doc/objects.md has each row as it is here, and lists the read-only operations.
+// doc/optional/objects.md has each row as it is here, and lists the read-only operations.
 START_TEST(the_document_has_the_table)
 {
     static char document[64 * 1024];
     const char *source = getenv("srcdir");
     const struct objects_operation *row;
     char path[600], usage[200], line[600], read_only[300];
-    snprintf(path, sizeof path, "%s/doc/objects.md", source != NULL ? source : ".");
+    snprintf(path, sizeof path, "%s/doc/optional/objects.md", source != NULL ? source : ".");
     FILE *file = fopen(path, "r");
     ck_assert_msg(file != NULL, "%s is not there", path);
     document[fread(document, 1, sizeof document - 1, file)] = '\0';

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: MIT
-"""Strict groups: objects and locks that all members share, in one order for everybody (doc/strict.md).
+"""Strict groups: objects and locks that all members share, in one order for everybody (doc/optional/strict.md).
 
     with Actor("mqtt://broker", group="shop", name="a") as actor, Strict(actor, expect=3) as shared:
         shared.call("counter/sold", "add", 1)
         with shared.lock("till"):
             ...
 
-doc/objects.md names the objects and their operations. Times are seconds.
+doc/optional/objects.md names the objects and their operations. Times are seconds.
 """
 from __future__ import annotations
 

@@ -142,8 +142,9 @@ static bool has_any(const struct episode *e, enum fault fault, int host, const e
 }
 
 // A suspended runner does not learn that its agent's connection has closed, nor a frozen one that
-// its agent has ended, while presence notifications let a successor start early. doc/failures.md
-// lists that among the limits. A declared service that is frozen keeps the role on purpose.
+// its agent has ended, while presence notifications let a successor start early.
+// doc/failover/failures.md lists that among the limits. A declared service that is frozen keeps the
+// role on purpose.
 static bool is_beyond_limits(const struct episode *e, enum fault fault, int host)
 {
     static const enum fault closings[] = {FAULT_CUT, FAULT_LINK_DOWN, FAULTS};
