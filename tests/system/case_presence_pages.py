@@ -160,7 +160,7 @@ def hooks_of_readme_and_manual(world: World) -> None:
     hosts = make_hosts(world, phone, "h1", "h2")
     for host in hosts:
         host.run(manual.block("readme-start"))
-        host.write("etc/actord/actord.conf", manual.block("readme-alert") + manual.block("hook-program"))
+        host.write("etc/actord/actord.conf", manual.block("alert-phone") + manual.block("hook-program"))
     agents = [host.start_actord() for host in hosts]
     await_output(hosts[0], "cat /var/lib/actord/changes", "join h2")
     agents[1].terminate()

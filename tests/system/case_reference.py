@@ -215,12 +215,12 @@ def reference_links(world: World) -> None:
 
 @case(seconds=1)
 def reference_contents(world: World) -> None:
-    """The README's table links to every page, and names every man page."""
+    """The tables of doc/README.md link to every page, and name every man page."""
     del world
-    readme = ROOT / "README.md"
-    contents = "\n".join(line for line in section("README.md", "Documentation").splitlines() if line.startswith("|"))
-    reached = {readme} | {target for target, _ in links(readme, contents)}
+    readme = ROOT / "doc/README.md"
+    contents = "\n".join(line for line in readme.read_text().splitlines() if line.startswith("|"))
+    reached = {ROOT / "README.md", readme} | {target for target, _ in links(readme, contents)}
     missing = [str(page.relative_to(ROOT)) for page in files(*MANUAL) if page not in reached]
     names = [re.sub(r"\.\d.*", "", page.name) for page in files(*MAN_PAGES)]
     missing += [name for name in names if f"`man {name}`" not in contents]
-    check(not missing, f"the README's table lacks {missing}")
+    check(not missing, f"doc/README.md lacks {missing}")

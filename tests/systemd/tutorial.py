@@ -80,15 +80,6 @@ def check_as_root(pair: Pair) -> None:
         check(re.search(f"as the user actord.*{file}.*Permission denied", printed), printed)
 
 
-def readme_block(pair: Pair) -> None:
-    """README.md: its block runs nginx on one host"""
-    pair.everywhere("systemctl stop actord")
-    for guest in pair.guests:
-        guest.write(CONFIG, manual.block("readme-service"))
-    pair.everywhere("systemctl enable --now actord")
-    pair.roles()
-
-
 def broker_recipe(pair: Pair) -> None:
     """doc/failover/recipes.md: a standby MQTT broker takes over after a power cut"""
     for guest in pair.guests:
@@ -104,4 +95,4 @@ def broker_recipe(pair: Pair) -> None:
     wait("the other broker", 30, lambda: pair.witness.succeeds(publish))
 
 
-STEPS: tuple[Callable[[Pair], None], ...] = (type_tutorial, single_faults, check_as_root, readme_block, broker_recipe)
+STEPS: tuple[Callable[[Pair], None], ...] = (type_tutorial, single_faults, check_as_root, broker_recipe)
