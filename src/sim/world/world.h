@@ -233,8 +233,6 @@ int64_t world_next_ns(const struct world *world); // the time of the next event,
 int world_count(const struct world *world);
 const char *world_name(const struct world *world, int node);
 int world_find(const struct world *world, struct name name); // -1 if no node has that name
-// Whether a node that connects now receives a presence record of this one.
-bool world_has_record(const struct world *world, int node);
 struct link_kind world_link_kind(const struct world *world, int node);
 int world_partition(const struct world *world, int node);
 bool world_is_running(const struct world *world, int node); // also true if frozen or cut off

@@ -2,11 +2,6 @@
 // The functions of world.h for a broker with presence records.
 #include "sim_records.h"
 
-bool world_has_record(const struct world *w, int index)
-{
-    return w->config.records == RECORDS_RETAINED && w->nodes[index].record != 0;
-}
-
 void world_kill_behind_bridge(struct world *w, int index)
 {
     w->nodes[index].has_will = false;

@@ -433,11 +433,6 @@ bool raft_is_catching_up(const struct raft *r)
     return r->term.catch_up != 0;
 }
 
-int64_t raft_unsaved_since_ns(const struct raft *r)
-{
-    return r->durable.unsaved_since_ns;
-}
-
 bool raft_is_disk_stalled(const struct raft *r, int64_t now_ns)
 {
     return now_ns - r->durable.unsaved_since_ns >= raft_log_stall_ns(r);

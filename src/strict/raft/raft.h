@@ -337,9 +337,6 @@ bool raft_peer(const struct raft *raft, uint64_t id, struct raft_peer *peer);
 int64_t raft_promise_ns(const struct raft *raft);
 // Returns whether this member has lost acknowledged data and counts towards no majority (rule Q12).
 bool raft_is_catching_up(const struct raft *raft);
-// Returns the time since which changes have been waiting for a disk write to finish, or RAFT_NEVER
-// if all are durable.
-int64_t raft_unsaved_since_ns(const struct raft *raft);
 // Returns whether a disk write has been pending for three election timeouts, and for at least 3 s
 // (rule Q14).
 bool raft_is_disk_stalled(const struct raft *raft, int64_t now_ns);
