@@ -32,7 +32,7 @@ struct flush_mark flush_mark(const struct register_entry *entry)
         row->topic.is_doubted,
         (int64_t)row->topic.claim.id,
         row->topic.claim.sent_ms == 0,
-        row->traits & (TRAIT_TOPIC | TRAIT_OLD),
+        row->traits & TRAIT_TOPIC,
         row->is_actord,
         row->is_silent,
     };

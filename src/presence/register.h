@@ -87,7 +87,7 @@ enum agent_trait {
     TRAIT_ROWS = 1 << 0,    // it exchanges the rows of members
     TRAIT_TOPIC = 1 << 1,   // it publishes their events
     TRAIT_FAILING = 1 << 2, // it cannot do so at present
-    TRAIT_OLD = 1 << 3,     // it sends the notices of release 0.7.0 instead
+    // Bit 3 is taken: release 0.8.0 stores it for a publisher of 0.7.0 (see register_text.c).
     TRAIT_STATIONS = 1 << 4,
     TRAIT_PUBLISHES_STATIONS = 1 << 5,
     TRAIT_LIST = 1 << 6,

@@ -845,22 +845,31 @@ static void play(enum kind kind, uint64_t seed)
     world_free(trial.world);
 }
 
-// An agent of release 0.5.0 may publish the opposite of what is true.
+// A faulty agent publishes the opposite of what is true, and sends the row of that event.
 static void publish_falsehood(void)
 {
+    enum { ROW_AT = 10 }; // after the message's header, the record's type and its length
     const int member = draw(trial.count), sender = trial.count - 1;
     const struct change change = {.member = {(char)('a' + member)},
                                   .is_join = !world_is_running(trial.world, member),
                                   .id = 2};
-    uint8_t receipt[24] = "changes!";
-    if (!is_healthy(sender)) {
+    const struct member_register *first = &trial.nodes[0].members;
+    const struct register_entry *entry = register_find(&first->names, change.member);
+    if (!is_healthy(sender) || entry == NULL) {
         return;
     }
-    be_store(receipt + 8, register_key(change.member) | change.is_join, 8);
-    be_store(receipt + 16, change.id, 8);
+    const struct topic_end *topic = &entry->row.topic;
+    const struct topic_claim claim = {.id = change.id,
+                                      .made_ms = topic_next_ms(topic, first->facts.now.ms),
+                                      .is_join = change.is_join};
+    struct told_row told = {.name = {change.member[0]}, .row = entry->row, .is_confirmed = true};
+    told.row.topic = topic_acknowledge(topic, &claim, topic->count + 1, claim.made_ms);
+    uint8_t message[ROW_AT + TOLD_ROW_MAX_BYTES] = "rows:";
+    be_store(message + strlen("rows:"), TRAIT_ROWS, 2);
+    message[ROW_AT - 1] = (uint8_t)member_row_encode(&told, message + ROW_AT);
     trial.has_failed[member] = true;
     deliver(&change);
-    tell(&trial.nodes[sender], receipt, sizeof receipt);
+    tell(&trial.nodes[sender], message, ROW_AT + (size_t)message[ROW_AT - 1]);
     check_true();
 }
 

@@ -5,7 +5,6 @@
 
 #include "presence/members/member_register.h"
 #include "presence/members/member_row.h"
-#include "util/byte_order.h"
 #include "util/time_units.h"
 
 #include <string.h>
@@ -19,8 +18,7 @@ static const char *const names[AGENTS] = {"a", "b", "c"};
 
 static struct agent {
     bool is_running, is_cut, is_deaf;
-    int tells, claims, receipts;
-    struct member_tell notice; // the last one for release 0.7.0
+    int tells;
     struct register_entry memory[NAMES + 1];
     struct member_register members;
 } agents[AGENTS];
@@ -34,7 +32,6 @@ static struct {
         struct member_tell tell;
     } tells[TELLS_MAX];
     char topic[256]; // for each event its publisher, + or -, the member and a space
-    uint64_t last_id;
 } world;
 
 static void ignore_change(void *context, const struct change *change)
@@ -61,11 +58,6 @@ static void tell(void *context, const uint8_t *message, size_t len)
     ck_assert(len <= TELL_BYTES && world.count < TELLS_MAX);
     memcpy(copy.bytes, message, len);
     agent->tells++;
-    agent->claims += memcmp(message, "changes?", 8) == 0;
-    agent->receipts += memcmp(message, "changes!", 8) == 0;
-    if (message[0] != 'r') {
-        agent->notice = copy;
-    }
     if (!agent->is_cut) {
         world.tells[world.count].sender = agent;
         world.tells[world.count++].tell = copy;
@@ -79,7 +71,6 @@ static void publish(void *context, const struct change *change)
                           change->member[0], ' ', '\0'};
     if (!agent->members.facts.has_failed) {
         strncat(world.topic, event, sizeof world.topic - strlen(world.topic) - 1);
-        world.last_id = change->id;
     }
 }
 
@@ -464,81 +455,6 @@ START_TEST(writer_is_the_first_agent_with_the_key_and_with_stations)
 }
 END_TEST
 
-// --- Beside release 0.7.0 ------------------------------------------------------------------------
-
-enum { OLD_JOIN = 1, OLD_QUERY = 2 };
-
-static void receive_notice(const char *prefix, uint64_t key, uint64_t id)
-{
-    uint8_t notice[24];
-    memcpy(notice, prefix, 8);
-    be_store(notice + 8, key, 8);
-    be_store(notice + 16, id, 8);
-    receive(a, "o", notice, sizeof notice);
-}
-
-static void start_beside_old(void)
-{
-    start(a, true);
-    show("x", NAME_NEW);
-    run(2 * TIMEOUT_GAPS);
-    show("o", NAME_NEW);
-    receive_notice("changes!", register_key("o") | OLD_JOIN, 2);
-    run(5);
-    ck_assert_str_eq(world.topic, "a+a a+x ");
-    world.topic[0] = '\0';
-}
-
-START_TEST(old_agent_ranks_first_and_its_claim_is_completed)
-{
-    start_beside_old();
-    show("x", NAME_LOST);
-    run(1);
-    receive_notice("changes?", register_key("x"), 42);
-    run(1);
-    ck_assert_str_eq(world.topic, "");
-    run(2);
-    ck_assert_str_eq(world.topic, "a-x ");
-    ck_assert(world.last_id == 42 && a->receipts == 1);
-    ck_assert(be_load(a->notice.bytes + 24, 8) == register_key("x"));
-}
-END_TEST
-
-START_TEST(silent_agent_may_be_old_and_taking_the_post)
-{
-    start_beside_old();
-    show("p", NAME_NEW);
-    member_register_set_actord(&a->members, register_find(&a->members.names, "p"), true);
-    receive_notice("changes!", register_key("p") | OLD_JOIN, 4);
-    see(a, "o", NAME_LEFT);
-    step(a, (struct member_input){.type = MEMBER_INPUT_TIMER});
-    ck_assert(world.topic[0] == '\0' && a->claims == 1);
-}
-END_TEST
-
-START_TEST(old_agent_gets_an_answer_to_its_query)
-{
-    const uint64_t query = register_key("x") | OLD_JOIN | OLD_QUERY;
-    start_beside_old();
-    receive_notice("changes?", query, 42);
-    ck_assert(a->receipts == 1 && be_load(a->notice.bytes + 24, 8) == query);
-    ck_assert(be_load(a->notice.bytes + 32, 8) == 42);
-}
-END_TEST
-
-START_TEST(removals_pass_to_and_from_an_old_agent)
-{
-    start_beside_old();
-    show("y", NAME_NEW);
-    show("x", NAME_LEFT);
-    show("y", NAME_LEFT);
-    receive(a, "o", (const uint8_t *)"forget:x", 8);
-    ck_assert_int_eq(row_of(a, "x")->state, NAME_FORGOTTEN);
-    step(a, (struct member_input){.type = MEMBER_INPUT_FORGET, .name = "y"});
-    ck_assert(a->notice.len == 8 && memcmp(a->notice.bytes, "forget:y", 8) == 0);
-}
-END_TEST
-
 static void add_case(Suite *suite, const char *name, const TTest *test, int variants)
 {
     TCase *tests = tcase_create(name);
@@ -569,10 +485,6 @@ int main(void)
     add_case(suite, "T8: reinstalled", reinstalled_agent_does_not_trust_the_file_of_a_returning_one,
              1);
     add_case(suite, "T9: writer", writer_is_the_first_agent_with_the_key_and_with_stations, 1);
-    add_case(suite, "T: old claim", old_agent_ranks_first_and_its_claim_is_completed, 1);
-    add_case(suite, "T: old post", silent_agent_may_be_old_and_taking_the_post, 1);
-    add_case(suite, "T: old query", old_agent_gets_an_answer_to_its_query, 1);
-    add_case(suite, "T: old removal", removals_pass_to_and_from_an_old_agent, 1);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

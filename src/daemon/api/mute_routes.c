@@ -233,18 +233,11 @@ static void selection_free(struct selection *selection)
 
 static json_t *list_warnings(const struct agent_group *group)
 {
-    const char *old = mutes_old_agent(group);
     json_t *warnings = json_array();
     if (!actor_link_is_up(group->agent->link)) {
         json_array_append_new(
             warnings, json_string("this agent's link is down, so the others learn of this "
                                   "only when it returns (repeat the command on one of them)"));
-    }
-    if (old != NULL) {
-        json_array_append_new(
-            warnings, json_sprintf("the agent %s runs release 0.7.0 or an earlier one, which "
-                                   "ignores mutes and may still report these names (upgrade it)",
-                                   old));
     }
     return warnings;
 }

@@ -15,7 +15,4 @@ size_t mutes_end(struct agent_group *group, const char *const *names, size_t cou
 // It may have names that this agent's register lacks.
 const struct mute_table *mutes_of(const struct agent_group *group);
 
-// Returns the name of a present agent that ignores mutes, or NULL.
-const char *mutes_old_agent(const struct agent_group *group);
-
 #endif

@@ -208,7 +208,7 @@ size_t register_write_row(const struct register_entry *entry, const struct regis
     json_decref(name);
     const int64_t known_ms = MIN(MAX(row->known_ms, row->topic.made_ms), REGISTER_TIME_MAX_MS);
     const bool is_doubted = row->is_doubted || row->topic.is_doubted || row->topic.claim.id != 0;
-    const bool publishes = (row->traits & (TRAIT_TOPIC | TRAIT_OLD)) != 0;
+    const bool publishes = (row->traits & TRAIT_TOPIC) != 0;
     int flags = is_doubted * ROW_DOUBTED + row->owes_event * ROW_OWES_EVENT +
                 publishes * ROW_AGENT + row->is_silent * ROW_SILENT + row->is_actord * ROW_ACTORD;
     struct extras extras = {0};
@@ -275,8 +275,11 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
         (enum absence_cause)get_word(extras, "cause", absence_cause_parse, ABSENCE_UNKNOWN);
     parsed->row.expired_serial = get_number(extras, "ends", REGISTER_SERIAL_MAX, 0);
     parsed->row.topic = get_topic(extras, parsed->row.known_ms);
-    parsed->row.traits = (uint16_t)get_number(extras, "traits", UINT16_MAX,
-                                              (flags & ROW_AGENT) != 0 ? TRAIT_OLD : 0);
+    parsed->row.traits = (uint16_t)get_number(extras, "traits", UINT16_MAX, 0);
+    // The row of a publisher of release 0.7.0 has only this flag, or bit 3 of the traits too.
+    if ((flags & ROW_AGENT) != 0) {
+        parsed->row.traits |= TRAIT_TOPIC;
+    }
     for (int i = 0; i < ROW_ABSENCES; i++) {
         if (!get_absence(json_object_get(extras, absence_keys[i]), &parsed->row.absences[i])) {
             break;

@@ -182,7 +182,7 @@ int64_t summary_run(struct group_register *self)
     return summary->checked_ns + PAUSE_NS;
 }
 
-// An agent of release 0.7.0 does not tell whether it has the key.
+// An agent that has not sent its traits yet may have the key.
 static bool may_write(const struct register_row *agent)
 {
     return (agent->traits & TRAIT_ROWS) != 0 ? (agent->traits & TRAIT_SUMMARY) != 0

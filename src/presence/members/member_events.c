@@ -50,7 +50,6 @@ static void claim(struct member_register *m, struct register_entry *entry, bool 
                                        .made_ms = topic_next_ms(&topic, m->facts.now.ms),
                                        .is_join = is_join};
     tell_topic(m, entry, topic);
-    old_notices_claim(m, entry);
     entry->member.is_claimant = entry->member.is_claim_fresh = true;
 }
 
@@ -112,7 +111,6 @@ static void acknowledge(struct member_register *m, const struct publication *eve
         topic.is_doubted = true;
     }
     tell_topic(m, entry, topic);
-    old_notices_acknowledge(m, event);
     if (!event->claim.is_join) {
         check_vanished(m, entry);
     }
@@ -157,19 +155,6 @@ static int64_t claimant_due_ns(const struct member_register *m, const struct reg
     return due_ns;
 }
 
-static bool may_publish_at_once(const struct member_register *m, const struct round *round,
-                                const struct register_entry *entry)
-{
-    if (round->rank > 0) {
-        return false;
-    }
-    if (!m->old.is_possible) {
-        return true;
-    }
-    // An agent of release 0.7.0 may be taking the post. It sends no rows, but answers a claim.
-    return m->old.holder == register_key(m->facts.self) && entry->member.is_confirmed;
-}
-
 // Takes the member's next step, if it is due. `sighting` is its oldest, or NULL if it has a claim.
 static void advance(struct member_register *m, struct round *round, struct register_entry *entry,
                     const struct sighting *sighting)
@@ -189,9 +174,8 @@ static void advance(struct member_register *m, struct round *round, struct regis
     }
     round->room--;
     if (!has_claim) {
-        const bool is_prompt = may_publish_at_once(m, round, entry);
         claim(m, entry, sighting->is_join);
-        if (!is_prompt) {
+        if (round->rank > 0) {
             m->ops->prove(m->names.context);
             round->next_ns = MIN(round->next_ns, m->facts.now.ns + ranks_gap_ns(m));
             return;
@@ -222,7 +206,7 @@ static void prune_sightings(struct member_register *m)
 static int64_t begin_batch(struct member_register *m)
 {
     const int full = (int)MIN(m->facts.tell_max / TELL_BYTES_PER_EVENT, MEMBER_BATCH_MAX);
-    struct round round = {ranks_for_events(m), pace_size(&m->events.pace, full), REGISTER_NEVER};
+    struct round round = {m->rank, pace_size(&m->events.pace, full), REGISTER_NEVER};
     prune_sightings(m);
     for (int i = 0; i < m->sighting_count; i++) {
         const struct sighting *sighting = &m->sightings[i];
@@ -283,7 +267,7 @@ static bool is_last_word(const struct member_register *m, const struct register_
     if (m->facts.members == 0) {
         return true;
     }
-    if (ranks_for_events(m) == 0 && m->facts.now.ns >= m->sure_ns) {
+    if (m->rank == 0 && m->facts.now.ns >= m->sure_ns) {
         return true;
     }
     // Another agent may be about to publish this one's join.
@@ -313,6 +297,17 @@ static void presume_delivered(struct member_register *m, const struct register_e
     }
 }
 
+// An agent that has just joined may not have sent its traits yet.
+static bool may_have_successor(const struct member_register *m)
+{
+    FOR_ENTRIES (entry, &m->names) {
+        if (entry->observed.is_present && entry->row.is_actord && entry->row.traits == 0) {
+            return true;
+        }
+    }
+    return ranks_has_peer(m, TRAIT_TOPIC);
+}
+
 void member_events_stop(struct member_register *m)
 {
     if (m->events.count > 0 && m->facts.is_acked) {
@@ -323,12 +318,12 @@ void member_events_stop(struct member_register *m)
     }
     // A successor would repeat the events if the farewell overtook the rows, or if they got lost.
     const bool is_doubtful = !m->facts.is_ordered || m->events.count > 0;
-    if (is_doubtful && ranks_has_peer(m, TRAIT_TOPIC | TRAIT_OLD)) {
+    if (is_doubtful && ranks_has_peer(m, TRAIT_TOPIC)) {
         return;
     }
     // A newcomer learns from this row that the topic has the agent's join.
     struct register_entry *own = register_find(&m->names, m->facts.self);
-    if (own != NULL && (ranks_has_peer(m, TRAIT_TOPIC) || m->old.is_possible)) {
+    if (own != NULL && may_have_successor(m)) {
         register_owe(&m->names, own, DEBT_ROW);
         member_exchange_flush(m);
     }

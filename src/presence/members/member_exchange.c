@@ -26,6 +26,9 @@ enum {
 #define INTERVAL_MAX_NS (60 * NS_PER_MINUTE)
 #define RECENT_NS (60 * NS_PER_MINUTE)
 
+// A value of `exchange.traits` that is known, and differs from the traits of every agent.
+enum { TRAITS_MISSED = UINT16_MAX + 1 };
+
 enum { HAS_MORE = 1, IS_COMPLETE = 2 };
 enum record_type { RECORD_ROW, RECORD_QUESTION, RECORD_ANSWER };
 
@@ -146,8 +149,8 @@ static void on_row(struct member_register *m, const uint8_t *bytes, size_t len)
         if (m->exchange.traits != 0 && told.row.traits != 0) {
             m->exchange.traits = told.row.traits;
         } else if (m->exchange.traits != 0 && name_is_joined(told.row.state)) {
-            m->exchange.traits =
-                TRAIT_OLD; // the sender has started after this agent's last message
+            // The sender has started after this agent's last message.
+            m->exchange.traits = TRAITS_MISSED;
         }
         told.row.traits = 0;
     }
@@ -271,7 +274,6 @@ void member_exchange_flush(struct member_register *m)
         add_rows(m, &message, DEBT_ROW);
         send_message(m, &message, false);
     }
-    old_notices_flush(m);
 }
 
 static bool owes_share(const struct member_register *m)

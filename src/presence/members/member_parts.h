@@ -35,11 +35,8 @@ bool ranks_has_peer(const struct member_register *m, unsigned trait);
 bool ranks_is_missed_publisher(const struct member_register *m, const struct register_entry *entry);
 bool ranks_has_missed_publisher(const struct member_register *m);
 
-// Brings `rank` and `old` up to date.
+// Brings `rank` up to date.
 void ranks_update(struct member_register *m);
-
-// The rank for events, which also counts the agents of release 0.7.0.
-int ranks_for_events(const struct member_register *m);
 
 // The gap in which an agent measures its waits for others. It grows with the group.
 int64_t ranks_gap_ns(const struct member_register *m);
@@ -101,18 +98,6 @@ void sightings_remove(struct member_register *m, int position);
 
 // Whether the topic's last event stands for the sighting, if that is the member's oldest.
 bool sightings_is_covered(const struct register_entry *entry, const struct sighting *sighting);
-
-// --- old_notices.c ---
-
-// Returns the entry that the message asks to forget, or NULL.
-struct register_entry *old_notices_receive(struct member_register *m, const char *sender,
-                                           const uint8_t *message, size_t len);
-
-// These do nothing unless an agent of release 0.7.0 may be present.
-void old_notices_claim(struct member_register *m, const struct register_entry *entry);
-void old_notices_acknowledge(struct member_register *m, const struct publication *event);
-void old_notices_forget(struct member_register *m, const struct register_entry *entry);
-void old_notices_flush(struct member_register *m);
 
 // --- member_exchange.c ---
 

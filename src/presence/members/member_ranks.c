@@ -56,7 +56,7 @@ bool ranks_has_peer(const struct member_register *m, unsigned trait)
 
 bool ranks_is_missed_publisher(const struct member_register *m, const struct register_entry *entry)
 {
-    if ((entry->row.traits & (TRAIT_TOPIC | TRAIT_OLD)) == 0 || is_self(m, entry)) {
+    if ((entry->row.traits & TRAIT_TOPIC) == 0 || is_self(m, entry)) {
         return false;
     }
     return entry->member.is_missed && entry->row.state != NAME_FORGOTTEN;
@@ -120,25 +120,6 @@ static int count_before(const struct member_register *m, unsigned trait,
 void ranks_update(struct member_register *m)
 {
     m->rank = count_before(m, TRAIT_ROWS, class_of);
-    m->old.is_known = m->old.is_possible = ranks_has_peer(m, TRAIT_OLD);
-    FOR_ENTRIES (entry, &m->names) {
-        if (entry->observed.is_present && entry->row.is_actord && entry->row.traits == 0) {
-            m->old.is_possible = true;
-        }
-    }
-    // An agent of release 0.7.0 that arrives finds the post with the first.
-    if (!m->old.is_possible) {
-        const bool is_first = m->rank == 0 && m->facts.now.ns >= m->sure_ns;
-        m->old.holder = is_first ? register_key(m->facts.self) : 0;
-    }
-}
-
-int ranks_for_events(const struct member_register *m)
-{
-    if (!m->old.is_known) {
-        return m->rank;
-    }
-    return m->old.holder == register_key(m->facts.self) ? 0 : m->rank + 1;
 }
 
 int64_t ranks_gap_ns(const struct member_register *m)
@@ -169,10 +150,6 @@ bool member_register_is_writer(const struct member_register *m, enum agent_trait
 {
     if (!m->is_hearing || m->facts.now.ns < m->sure_ns) {
         return false;
-    }
-    // Release 0.7.0 does not tell its keys. It leaves the topics to the sender of the last receipt.
-    if (m->old.is_known) {
-        return (m->facts.traits & TRAIT_STATIONS) == 0 && ranks_for_events(m) == 0;
     }
     return count_before(m, trait, writer_class_of) == 0;
 }

@@ -212,7 +212,6 @@ static void interrupt(struct member_register *m)
     }
     end_confirmation(m);
     m->owes_list = true;
-    m->old.holder = 0;
     member_exchange_interrupt(m);
     member_events_interrupt(m);
 }
@@ -278,7 +277,7 @@ static void end_start(struct member_register *m)
 {
     struct register_entry *own = register_find(&m->names, m->facts.self);
     m->is_starting = false;
-    if (own == NULL || !m->facts.has_topic || ranks_has_peer(m, TRAIT_TOPIC | TRAIT_OLD)) {
+    if (own == NULL || !m->facts.has_topic || ranks_has_peer(m, TRAIT_TOPIC)) {
         return;
     }
     if (ranks_has_missed_publisher(m)) {
@@ -497,7 +496,7 @@ static void leave_group(struct member_register *m, struct register_entry *own,
         return;
     }
     // Under `leave-after`, a restart is no event. Only the last agent cannot wait.
-    const unsigned successors = m->facts.has_topic ? TRAIT_TOPIC | TRAIT_OLD : TRAIT_ROWS;
+    const unsigned successors = m->facts.has_topic ? TRAIT_TOPIC : TRAIT_ROWS;
     if (m->facts.leave_after_ns > 0 && ranks_has_peer(m, successors)) {
         return;
     }
@@ -525,24 +524,9 @@ static void on_forget(struct member_register *m, struct register_entry *entry)
 {
     if (rows_forget(m, entry)) {
         register_owe(&m->names, entry, DEBT_ROW);
-        old_notices_forget(m, entry);
         member_exchange_flush(m);
         member_exchange_hurry(m); // the row may get lost
     }
-}
-
-static void on_tell(struct member_register *m, const struct member_input *in)
-{
-    member_exchange_receive(m, in->name, in->message, in->len);
-    struct register_entry *entry = old_notices_receive(m, in->name, in->message, in->len);
-    if (entry == NULL || entry->row.state == NAME_FORGOTTEN) {
-        return;
-    }
-    // The member has left while this agent was away, and the sender has seen that on the topic.
-    if (is_pending(entry) && entry->member.is_missed) {
-        decide_leave(m, entry);
-    }
-    rows_forget(m, entry);
 }
 
 // A row of those releases has a serial of its own agent, and only the time of the last event.
@@ -600,7 +584,7 @@ int64_t member_register_step(struct member_register *m, const struct member_inpu
         }
         break;
     case MEMBER_INPUT_TELL:
-        on_tell(m, in);
+        member_exchange_receive(m, in->name, in->message, in->len);
         break;
     case MEMBER_INPUT_OUTAGE:
         interrupt(m);

@@ -94,14 +94,6 @@ struct member_register {
     } exchange;
 
     struct {
-        uint64_t holder;    // the key of the last receipt's sender
-        int64_t receipt_ns; // this agent's last receipt
-        bool is_known;      // an agent of release 0.7.0 is present
-        bool is_possible;   // that, or an agent that has not shown its release
-        struct member_tell notice;
-    } old;
-
-    struct {
         struct pace pace;
         int64_t pause_ns; // no batch begins before this time
         bool is_failing;  // the last batch has failed
