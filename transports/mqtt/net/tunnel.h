@@ -16,7 +16,7 @@ struct mqtt_tunnel *mqtt_tunnel_open(int broker_fd);
 
 // Returns the listening address, which is valid until mqtt_tunnel_close().
 const struct mqtt_address *mqtt_tunnel_address(const struct mqtt_tunnel *tunnel);
-// Returns "IP:PORT" for Paho's proxy option; valid until mqtt_tunnel_close().
+// Returns that address as "IP:PORT", which is valid until mqtt_tunnel_close().
 const char *mqtt_tunnel_text(const struct mqtt_tunnel *tunnel);
 
 // Passes on what the client has already sent, and frees the tunnel. Accepts NULL.
