@@ -66,6 +66,28 @@ WAITS = {
 }
 
 
+def count_late_wake_ups():
+    """Between the wake-ups the cores fall asleep, and a thread that is woken onto such a core still looks asleep."""
+    late = 0
+    for _ in range(5000):
+        began = time.monotonic()
+        time.sleep(1)
+        late += time.monotonic() - began > 1.1
+    return late
+
+
+def no_deadline_is_skipped():
+    children = []
+    for _ in range(3):
+        if (child := os.fork()) == 0:
+            os._exit(min(count_late_wake_ups(), 100))
+        children.append(child)
+    time.sleep(5000)  # a clock that moved too early would jump to this deadline
+    late = sum(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) for child in children)
+    print("ok no deadline is skipped" if late == 0 else f"not ok no deadline is skipped: {late} wake-ups were late")
+    return late == 0
+
+
 def compute():
     end = time.process_time() + 0.5
     while time.process_time() < end:
@@ -150,7 +172,7 @@ def file_knows_its_birth():
 
 
 results = [lasts(f"the clock jumps for {name}", wait, HOUR - 0.001, HOUR + 0.1) for name, wait in WAITS.items()]
-results.append(child_knows_its_age())
+results += [child_knows_its_age(), no_deadline_is_skipped()]
 SLEEPER = subprocess.Popen(["sleep", str(HOUR)])  # a clock that moved too early would jump to this deadline
 results += [lasts(f"the clock stands during {name}", work, 0, 1) for name, work in WORK.items()]
 SLEEPER = subprocess.Popen(["sleep", "infinity"])

@@ -73,7 +73,6 @@ static void add_thread(struct survey *survey, int id)
     if (survey->count == SURVEY_THREADS_MAX) {
         errx(FAILURE, "the test has more than %d threads", SURVEY_THREADS_MAX);
     }
-    survey->has_run[thread.process_id] = true;
     survey->clock->threads[id].start_ns = survey->clock->now_ns;
     survey->threads[survey->count++] = thread;
 }
@@ -120,7 +119,6 @@ static bool read_cpu_clocks(struct survey *survey)
             has_changed = true;
         } else if (ns_of(&used) != thread->cpu_ns) {
             has_changed = true;
-            survey->has_run[thread->id] = true;
             survey->cpu_ns += ns_of(&used) - thread->cpu_ns;
             thread->cpu_ns = ns_of(&used);
         }
@@ -135,33 +133,36 @@ static bool is_runnable(const char *syscall_line)
     return syscall_line[0] == 'r';
 }
 
-// For a thread that has left the run queue.
-static enum activity kind_of_sleep(const struct surveyed_thread *thread)
+// The file `syscall` alone would not do either: a thread that is woken onto an idle core joins the
+// run queue only when that core has woken up. Its state is R from the first moment. The state is
+// read first, because a thread passes from that moment to the run queue, and never back.
+// Returns false if the thread has ended.
+static bool read_activity(const struct surveyed_thread *thread, enum activity *activity)
 {
     char line[LINE_SIZE];
     if (!read_line(thread->stat_fd, line)) {
-        return ACTIVITY_RUNNABLE;
+        return false;
     }
     const char state = strrchr(line, ')')[2]; // the line begins "ID (NAME) STATE"
-    if (state == 'R') {
-        return ACTIVITY_RUNNABLE;
+    if (!read_line(thread->syscall_fd, line)) {
+        return false;
     }
-    return state == 'D' ? ACTIVITY_IN_KERNEL : ACTIVITY_NONE;
+    if (state == 'R' || is_runnable(line)) {
+        *activity = ACTIVITY_RUNNABLE;
+    } else {
+        *activity = state == 'D' ? ACTIVITY_IN_KERNEL : ACTIVITY_NONE;
+    }
+    return true;
 }
 
 static enum activity scan_threads(struct survey *survey)
 {
     bool has_removed = false;
     for (int i = survey->count - 1; i >= 0; i--) {
-        char line[LINE_SIZE];
         enum activity activity = ACTIVITY_NONE;
-        if (!read_line(survey->threads[i].syscall_fd, line)) {
+        if (!read_activity(&survey->threads[i], &activity)) {
             remove_thread(survey, i);
             has_removed = true;
-        } else if (is_runnable(line)) {
-            activity = ACTIVITY_RUNNABLE;
-        } else if (survey->has_run[survey->threads[i].process_id]) { // else it sleeps as before
-            activity = kind_of_sleep(&survey->threads[i]);
         }
         if (activity != ACTIVITY_NONE) {
             survey->busy = i;
@@ -201,9 +202,6 @@ enum activity survey_take(struct survey *survey)
         return ACTIVITY_RUNNABLE;
     }
     survey->complete_id = newest;
-    for (int i = 0; i < survey->count; i++) {
-        survey->has_run[survey->threads[i].process_id] = false;
-    }
     return ACTIVITY_NONE;
 }
 

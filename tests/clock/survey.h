@@ -27,9 +27,8 @@ struct survey {
     int loadavg_fd;
     int complete_id; // the table has all living threads up to this ID
     int count;
-    int busy;                 // the index of the thread that was last found active
-    int64_t cpu_ns;           // of all processes, as far as they were seen
-    bool has_run[THREAD_IDS]; // by process ID: since the last survey that found no activity
+    int busy;       // the index of the thread that was last found active
+    int64_t cpu_ns; // of all processes, as far as they were seen
     struct surveyed_thread threads[SURVEY_THREADS_MAX];
 };
 
