@@ -40,7 +40,7 @@ class Runner:
 
     def say(self, *lines: str) -> None:
         with self.printing:
-            print(*lines, sep="\n", flush=True)
+            print("\n".join(lines) + "\n", end="", flush=True)  # one write, which no exit cuts short
 
     def run(self, case: Case, may_rerun: bool) -> None:
         def play(world: World) -> None:
