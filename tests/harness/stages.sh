@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Selects, schedules and counts the stages of ./check, which sources this file after setting `logs`.
 : "${logs:?}"
+# shellcheck source=build-aux/progress.sh
+. build-aux/progress.sh
 
 # --- The table of stages ---
 
@@ -152,7 +154,8 @@ judge_stage() {
 # run_build NAME: runs build_NAME, and records its output and status.
 run_build() {
     local TIMEFORMAT="%0R %0U %0S" real user system
-    { time "build_$1" >"$state/$1.output" 2>&1; } 2>"$state/$1.time"
+    : >"$state/$1.output"
+    { time with_progress "== build $1" "$state/$1.output" "build_$1"; } 2>"$state/$1.time"
     echo $? >"$state/$1.status"
     read -r real user system <"$state/$1.time"
     echo "build $1 $real $((user + system))" >>"$state/times"
@@ -218,6 +221,7 @@ run_stage() (
             echo "   full log: ${log#"$PWD"/}"
         fi
     } >"$state/$1.report"
+    clear_progress
     cat "$state/$1.report"
 )
 
