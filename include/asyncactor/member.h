@@ -47,6 +47,9 @@ struct actor_callbacks {
     // A station is unhealthy while actor_alive() has not been called for this many seconds. 0:
     // never.
     double alive_within;
+    // The steady leader's lease in seconds, after which a silent leader is replaced: 3 to 23 at the
+    // default cycle. A shorter lease sends more heartbeats. 0: the longest.
+    double lease;
 };
 
 // actor_join(url, group, name, callbacks) joins a group in a new thread. NULL selects a default:

@@ -68,6 +68,13 @@ static void set_cycle(struct actor_config *config, double cycle_s)
     }
 }
 
+// The result of nanoseconds() for an invalid time would select the shortest lease.
+static void set_lease(struct actor_config *config, double lease_s)
+{
+    int64_t lease_ns = nanoseconds(lease_s);
+    actor_config_set_lease(config, lease_ns >= 0 ? lease_ns : INT64_MIN);
+}
+
 // Returns NULL after logging the cause.
 static struct actor *start(struct membership *membership, struct actor_link_config *node,
                            struct actor_config *group)
@@ -119,6 +126,7 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
         actor_link_config_set_alive_within(node, nanoseconds(known.alive_within));
         actor_config_set_confirmed(config, known.join != NULL || known.leave != NULL);
         actor_config_set_leave_after(config, nanoseconds(known.leave_after));
+        set_lease(config, known.lease);
         if (known.cycle != 0) {
             set_cycle(config, known.cycle);
         }

@@ -121,6 +121,21 @@ START_TEST(bad_leave_after_is_refused_unless_beyond_the_size)
 }
 END_TEST
 
+// The struct of an earlier release ends with `alive_within`.
+START_TEST(bad_lease_is_refused_unless_beyond_the_size)
+{
+    const double leases[] = {-1, 2.9, 23.1, 1e30};
+    const struct actor_callbacks callbacks = {
+        .context = logged, .log = note_log, .lease = leases[_i]};
+    ck_assert_ptr_null(actor_join(url, "g", "a", &callbacks));
+    ck_assert_msg(strstr(logged, "lease") != NULL, "%s", logged);
+    size_t size = offsetof(struct actor_callbacks, alive_within) + sizeof callbacks.alive_within;
+    struct actor *actor = actor_join_sized(url, "g", "a", &callbacks, size);
+    ck_assert_ptr_nonnull(actor);
+    ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
+}
+END_TEST
+
 START_TEST(leaving_in_a_callback_needs_a_second_call)
 {
     self = actor_join(url, "g", "a", &(struct actor_callbacks){.join = leave_in_callback});
@@ -177,6 +192,7 @@ int main(void)
     tcase_add_test(tests, padding_of_an_older_program_is_ignored);
     tcase_add_loop_test(tests, cycle_is_applied_or_refused, 0, 4);
     tcase_add_test(tests, bad_leave_after_is_refused_unless_beyond_the_size);
+    tcase_add_loop_test(tests, bad_lease_is_refused_unless_beyond_the_size, 0, 4);
     tcase_add_test(tests, leaving_in_a_callback_needs_a_second_call);
     tcase_add_loop_test(tests, leave_callback_can_read_the_announcement, 0, 2);
     tcase_add_test(tests, other_actor_is_refused);
