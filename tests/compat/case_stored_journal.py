@@ -158,7 +158,7 @@ def open_journal(world, release, ending):
     agent.terminate()
     agent.wait(10)
     segments = [path.read_text() for path in sorted(world.dir.glob("a/g+a.journal/*.jsonl"))]
-    check_same("the last segment's format", segments[-1].partition("\n")[0], '["format",2]')
+    check_same("the last segment's format", segments[-1].partition("\n")[0], '["format",3]')
     check_same("the snapshot's format", (world.dir / "a/g+a.stations").read_text()[:11], '{"format":2')
     again = describe(stored_agent(world, "a", *OPTIONS))
     for name in record["names"].keys() - {"a", "last"}:

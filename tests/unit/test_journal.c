@@ -613,7 +613,7 @@ END_TEST
 
 START_TEST(later_format_is_set_aside)
 {
-    static const char later[] = "[\"format\",3]\n[\"news\"]\n";
+    static const char later[] = "[\"format\",4]\n[\"news\"]\n";
     char text[64];
     crash();
     write_file(SEGMENT, later, strlen(later));

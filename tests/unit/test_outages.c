@@ -13,6 +13,11 @@ static json_t *page;
 static bool has_more;
 static const char *more; // of the next lines
 
+static void add_text(const char *line)
+{
+    outages_add_line(outages, (struct journal_text){line, strlen(line)});
+}
+
 static void add_subject(const char *name, const char *reason, int64_t since)
 {
     outages_add_subject(outages, &(struct outage_subject){.name = name,
@@ -57,14 +62,16 @@ static void outage(const char *name, int64_t from, int64_t until)
 static void record(int64_t time, bool is_last, int64_t from, int64_t until)
 {
     struct journal_line line;
-    const struct journal_absence copy = {.time_ms = time * MS_PER_S,
-                                         .absence = {.left_ms = from * MS_PER_S,
-                                                     .joined_ms = until > 0 ? until * MS_PER_S : 0,
-                                                     .reason = NAME_LOST,
-                                                     .is_open = until == 0},
-                                         .is_station = true,
-                                         .is_last = is_last,
-                                         .name = "x"};
+    const struct journal_absence copy = {
+        .time_ms = time * MS_PER_S,
+        .absence = {.left_ms = from * MS_PER_S,
+                    .joined_ms = until > 0 ? until * MS_PER_S : 0,
+                    .missing_ms = until > 0 ? (until - from) * MS_PER_S : 0,
+                    .reason = NAME_LOST,
+                    .is_open = until == 0},
+        .is_station = true,
+        .is_last = is_last,
+        .name = "x"};
     journal_write_absence(&line, &copy);
     outages_add_line(outages, (struct journal_text){line.bytes, line.len});
 }
@@ -252,6 +259,58 @@ START_TEST(clock_that_was_ahead_hides_no_later_outage)
     record(300, true, 200, 300);
     expect(1, 803, 100, 0);
     expect_span(item("outages", 0), 200, 300);
+}
+END_TEST
+
+// The agent has heard the name missing for 100 s, and the join is dated 700.
+static const struct {
+    const char *left_ms, *ending; // of the line
+    int from, until, length;      // `until` is 0 if it is unknown
+} lengths[] = {
+    {"400000", ",300000", 400, 700, 300},
+    {"400000", ",292000", 400, 700, 292},
+    // The clock was corrected during the absence.
+    {"100000", ",300000", 400, 700, 300},
+    {"900000", ",300000", 400, 700, 300},
+    // No process has seen both ends, and a clock was wrong.
+    {"100000", ",0", 100, 0, 100},
+    {"900000", ",0", 900, 0, 100},
+    // Format 2 has only the times.
+    {"400000", "", 400, 700, 300},
+    {"900000", "", 900, 0, 100},
+    // A later release has added an element.
+    {"100000", ",300000,5", 400, 700, 300},
+};
+
+// In both lists, for a plain name and one with an escape.
+START_TEST(closed_outage_has_the_length_of_its_record)
+{
+    const int row = _i / 4;
+    const bool is_grouped = _i % 2 != 0, is_plain = _i % 4 < 2;
+    const char *quoted = is_plain ? "x1" : "x\\\",1";
+    char line[200];
+    outages = outages_new(&(struct outage_query){0, 1000 * MS_PER_S, 0, 10,
+                                                 is_grouped ? OUTAGES_RECENT : OUTAGES_OF_SUBJECT});
+    add_subject(is_plain ? "x1" : "x\",1", NULL, 0);
+    hear(0, true, true);
+    snprintf(line, sizeof line, "[\"absence\",600000,13,%s,0,0,\"lost\",\"\",\"%s\"]\n",
+             lengths[row].left_ms, quoted);
+    add_text(line);
+    snprintf(line, sizeof line, "[\"absence\",700000,5,%s,700000,0,\"lost\",\"\",\"%s\"%s]\n",
+             lengths[row].left_ms, quoted, lengths[row].ending);
+    add_text(line);
+    add_text(line);
+    page = outages_finish(outages, &has_more);
+    const json_t *found = item("outages", 0);
+    ck_assert_ptr_null(item("outages", 1));
+    ck_assert_int_eq(number(found, "length_s"), lengths[row].length);
+    if (is_grouped) {
+        expect_span(found, lengths[row].from, lengths[row].until);
+        return;
+    }
+    ck_assert_int_eq(number(found, "missing_s"), 100);
+    ck_assert_int_eq(json_is_true(json_object_get(found, "dropped")), lengths[row].until == 0);
+    ck_assert_int_le(strcmp(text(found, "from"), text(found, "until")), 0);
 }
 END_TEST
 
@@ -449,6 +508,8 @@ int main(void)
     tcase_add_loop_test(tests, returning_agent_copies_the_absences_of_the_row, 0, 3);
     tcase_add_loop_test(tests, record_replaces_other_lines_about_its_absence, 0, 2);
     tcase_add_loop_test(tests, clock_that_was_ahead_hides_no_later_outage, 0, 4);
+    tcase_add_loop_test(tests, closed_outage_has_the_length_of_its_record, 0,
+                        4 * (int)(sizeof lengths / sizeof *lengths));
     tcase_add_loop_test(tests, ranking_is_by_count_and_then_by_time, 0, 3);
     tcase_add_loop_test(tests, dropped_name_keeps_its_outages, 0, 2);
     tcase_add_test(tests, site_is_one_group_beside_other_outages_and_its_straggler);

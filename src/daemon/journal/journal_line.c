@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { CHANGE_STATION = 1, CHANGE_INITIAL = 2, CHANGE_RECORDED = 4 };
 enum { ABSENCE_LAST = 4, ABSENCE_OPEN = 8 }; // beside the first two of those
@@ -179,11 +180,13 @@ bool journal_skim_change(struct journal_text line, struct journal_change *change
     return true;
 }
 
-// Parsing each line of a full journal as JSON would take a second.
-static bool take_name(struct journal_text line, const char *at, char name[REGISTER_NAME_BYTES])
+// Returns what follows the name, or NULL if there is none. Parsing each line of a full journal as
+// JSON would take a second.
+static const char *take_name(struct journal_text line, const char *at,
+                             char name[REGISTER_NAME_BYTES])
 {
     if (at[0] != '"') {
-        return false;
+        return NULL;
     }
     size_t len = 0;
     while (strchr("\"\\\n", at[1 + len]) == NULL) {
@@ -192,14 +195,27 @@ static bool take_name(struct journal_text line, const char *at, char name[REGIST
     if (at[1 + len] == '"' && len > 0 && len < REGISTER_NAME_BYTES) {
         memcpy(name, at + 1, len);
         name[len] = '\0';
-        return true;
+        return at + len + 2;
     }
+    json_error_t end; // jansson sets its position after a success too
     json_t *string = json_loadb(at, (size_t)(line.bytes + line.len - at),
-                                JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, NULL);
+                                JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, &end);
     const bool is_valid =
         json_is_string(string) && copy_text(name, REGISTER_NAME_BYTES, json_string_value(string));
     json_decref(string);
-    return is_valid;
+    return is_valid ? at + end.position : NULL;
+}
+
+// `at` follows the name. A line of format 2 ends there, and only its two times give a length.
+static int64_t read_length_ms(const char *at, const struct absence *absence)
+{
+    if (at[0] == ',' && isdigit((unsigned char)at[1])) {
+        return strtoll(at + 1, NULL, 10);
+    }
+    if (absence->joined_ms < absence->left_ms) {
+        return 0;
+    }
+    return MAX(absence->joined_ms - absence->left_ms, 1);
 }
 
 bool journal_parse_absence(struct journal_text line, struct journal_absence *record)
@@ -221,11 +237,16 @@ bool journal_parse_absence(struct journal_text line, struct journal_absence *rec
     if (!take_number(&at, &absent_s) || !take_plain_string(&at, reason_text, sizeof reason_text)) {
         return false;
     }
-    if (!take_plain_string(&at, cause, sizeof cause) || !take_name(line, at, record->name)) {
+    if (!take_plain_string(&at, cause, sizeof cause)) {
         return false;
     }
+    at = take_name(line, at, record->name);
     const int reason = name_reason_parse(reason_text);
-    if (reason < 0 || absent_s > UINT32_MAX) {
+    if (at == NULL || reason < 0 || absent_s > UINT32_MAX) {
+        return false;
+    }
+    absence->missing_ms = read_length_ms(at, absence);
+    if (!is_time(absence->missing_ms)) {
         return false;
     }
     absence->absent_s = (uint32_t)absent_s;
@@ -332,9 +353,10 @@ void journal_write_absence(struct journal_line *line, const struct journal_absen
     line->len = 0;
     if (name != NULL) {
         write_line(line, JOURNAL_ABSENCE,
-                   "%" PRId64 ",%d,%" PRId64 ",%" PRId64 ",%" PRIu32 ",\"%s\",\"%s\",%s",
+                   "%" PRId64 ",%d,%" PRId64 ",%" PRId64 ",%" PRIu32 ",\"%s\",\"%s\",%s,%" PRId64,
                    record->time_ms, flags, absence->left_ms, absence->joined_ms, absence->absent_s,
-                   name_reason_text(absence->reason), absence_cause_text(absence->cause), name);
+                   name_reason_text(absence->reason), absence_cause_text(absence->cause), name,
+                   absence->missing_ms);
     }
     free(name);
 }

@@ -9,7 +9,7 @@
 #define JOURNAL_POSITION_MAX (UINT64_C(1) << 53)
 
 enum {
-    JOURNAL_FORMAT = 2,
+    JOURNAL_FORMAT = 3,
     JOURNAL_ORIGIN = 1,            // the first position
     JOURNAL_LINE_MAX_BYTES = 4096, // with the newline
     JOURNAL_MORE_BYTES = 1536,
@@ -54,7 +54,7 @@ struct journal_change {
 // A copy of an absence in a row. It replaces an earlier line about the same one.
 struct journal_absence {
     int64_t time_ms;        // when this agent learned of it
-    struct absence absence; // with its leave and join, `absent_s`, `reason`, `cause` and `is_open`
+    struct absence absence; // without `lead_ms` and `follows_report`
     bool is_station;
     bool is_initial; // the agent has not known the name before
     bool is_last;    // of the row, so the name is missing if and only if it is open

@@ -415,6 +415,8 @@ static json_t *group_json(const struct outage_groups *g, const struct group *gro
     const struct utc_text from = utc_text(first->from_ms), until = utc_text(group->until_ms);
     json_t *causes = json_object(), *reasons = json_object();
     json_t *shared = group->trait != NULL ? trait_json(group->trait) : NULL;
+    const int64_t length_ms =
+        group->count == 1 ? first->length_ms : group->until_ms - first->from_ms;
     int missing = 0;
     for (uint32_t i = 0; i < group->count; i++) {
         const struct outage *outage = &group->items[i]->outage;
@@ -423,12 +425,12 @@ static json_t *group_json(const struct outage_groups *g, const struct group *gro
         missing += outage->end == OUTAGE_LASTS;
     }
     json_object_set_new(shared, "total", json_integer(group->holders));
-    return json_pack(
-        "{s:s, s:b, s:s?, s:s, s:f, s:i, s:i, s:i, s:o, s:o?, s:o, s:o}", "from", from.text,
-        "earlier", first->began_earlier, "until", end == OUTAGE_RETURNED ? until.text : NULL, "end",
-        ends[end], "length_s", (double)(group->until_ms - first->from_ms) / (double)MS_PER_S,
-        "count", (int)group->count, "total", (int)count_names(group), "missing", missing, "names",
-        names_json(g, group), "shared", shared, "causes", causes, "reasons", reasons);
+    return json_pack("{s:s, s:b, s:s?, s:s, s:f, s:i, s:i, s:i, s:o, s:o?, s:o, s:o}", "from",
+                     from.text, "earlier", first->began_earlier, "until",
+                     end == OUTAGE_RETURNED ? until.text : NULL, "end", ends[end], "length_s",
+                     (double)length_ms / (double)MS_PER_S, "count", (int)group->count, "total",
+                     (int)count_names(group), "missing", missing, "names", names_json(g, group),
+                     "shared", shared, "causes", causes, "reasons", reasons);
 }
 
 static int compare_newest_first(const void *left, const void *right)

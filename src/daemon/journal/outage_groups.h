@@ -12,7 +12,8 @@ enum outage_end { OUTAGE_RETURNED, OUTAGE_END_UNKNOWN, OUTAGE_LASTS };
 struct outage {
     uint32_t name; // a number from 0, in the order of outage_groups_add_name()
     int64_t from_ms;
-    int64_t until_ms; // without a return: the last time at which the name was known to be missing
+    int64_t until_ms;  // without a return: the last time at which the name was known to be missing
+    int64_t length_ms; // without a return: for how long it is known to have lasted
     enum outage_end end;
     bool began_earlier; // than `from_ms`, at an unknown time
     enum absence_cause cause;

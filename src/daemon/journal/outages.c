@@ -38,11 +38,13 @@ enum phase { PHASE_UNREAD, PHASE_UNKNOWN, PHASE_THERE, PHASE_MISSING };
 // An outage. Items are numbered from 1, and 0 is none.
 struct item {
     struct outage outage;
-    int64_t heard_ms; // the part in which this agent has heard
+    int64_t heard_ms;    // the part in which this agent has heard
+    int64_t recorded_ms; // the length in its record; 0: there is none
     uint32_t absent_s;
     uint32_t previous; // of the same name
     bool is_station;
-    bool is_recorded; // by an absence's line, as opposed to the events of release 0.7.0
+    bool lacks_length; // its record has a join, but a wrong clock lies between the two times
+    bool is_recorded;  // by an absence's line, as opposed to the events of release 0.7.0
 };
 
 struct tally {
@@ -406,6 +408,8 @@ static void copy_absence(struct item *item, const struct absence *absence)
         outage->end = OUTAGE_RETURNED;
         outage->until_ms = absence->joined_ms;
         outage->cause = absence->cause;
+        item->recorded_ms = absence->missing_ms;
+        item->lacks_length = absence->missing_ms == 0;
         item->absent_s = absence->absent_s;
     }
 }
@@ -656,13 +660,13 @@ static json_t *outage_json(const struct item *item)
 {
     const struct outage *outage = &item->outage;
     const char *cause = absence_cause_text(outage->cause);
-    return json_pack("{s:o, s:o, s:f, s:s?, s:o*, s:s*, s:o*}", "from", time_json(outage->from_ms),
-                     "until",
-                     outage->end == OUTAGE_LASTS ? json_null() : time_json(outage->until_ms),
-                     "missing_s", to_seconds(item->heard_ms), "reason", outage->reason, "absent",
-                     item->absent_s != 0 ? json_integer(item->absent_s) : NULL, "cause",
-                     cause[0] != '\0' ? cause : NULL, "dropped",
-                     outage->end == OUTAGE_END_UNKNOWN ? json_true() : NULL);
+    return json_pack(
+        "{s:o, s:o, s:f, s:f, s:s?, s:o*, s:s*, s:o*}", "from", time_json(outage->from_ms), "until",
+        outage->end == OUTAGE_LASTS ? json_null() : time_json(outage->until_ms), "length_s",
+        to_seconds(outage->length_ms), "missing_s", to_seconds(item->heard_ms), "reason",
+        outage->reason, "absent", item->absent_s != 0 ? json_integer(item->absent_s) : NULL,
+        "cause", cause[0] != '\0' ? cause : NULL, "dropped",
+        outage->end == OUTAGE_END_UNKNOWN ? json_true() : NULL);
 }
 
 static void add_unknown(struct outages *o, json_t *list, int64_t from_ms, int64_t until_ms)
@@ -795,19 +799,37 @@ static void end_tally(struct outages *o, struct tally *tally)
     set_phase(o, tally, tally->phase, tally->open);
 }
 
+// Sets the length, and makes the two times fit it. They identify the outage until the last line has
+// been read, and may come from different clocks.
+static void measure_outage(const struct outages *o, struct item *item)
+{
+    struct outage *outage = &item->outage;
+    if (outage->end == OUTAGE_LASTS) {
+        outage->until_ms = o->query.until_ms;
+    }
+    const bool has_length = outage->end == OUTAGE_RETURNED && item->recorded_ms != 0;
+    if (has_length &&
+        time_distance(outage->until_ms - outage->from_ms, item->recorded_ms) > REGISTER_STEP_MS) {
+        outage->from_ms = MAX(outage->until_ms - item->recorded_ms, 0);
+    }
+    outage->until_ms = MAX(outage->until_ms, outage->from_ms);
+    outage->length_ms = has_length ? item->recorded_ms : outage->until_ms - outage->from_ms;
+    if (outage->end == OUTAGE_RETURNED && item->lacks_length) {
+        outage->end = OUTAGE_END_UNKNOWN;
+        outage->length_ms = item->heard_ms;
+    }
+}
+
 static void count_outage(struct outages *o, const struct item *item)
 {
     struct tally *tally = &ITEMS(o->tallies, tally)[item->outage.name];
-    struct outage outage = item->outage;
     if (is_in_window(o, item)) {
         tally->missing_ms += item->heard_ms;
         tally->count++;
     }
     // Outages before the period count for the groups, which must not depend on its length.
     if (o->groups != NULL) {
-        outage.until_ms = outage.end == OUTAGE_LASTS ? o->query.until_ms : outage.until_ms;
-        outage.until_ms = MAX(outage.until_ms, outage.from_ms);
-        outage_groups_add(o->groups, &outage);
+        outage_groups_add(o->groups, &item->outage);
     }
 }
 
@@ -818,6 +840,7 @@ json_t *outages_finish(struct outages *o, bool *has_more)
         end_tally(o, &ITEMS(o->tallies, tally)[i]);
     }
     for (size_t i = 0; i < COUNT(o->items, item); i++) {
+        measure_outage(o, &ITEMS(o->items, item)[i]);
         if (is_counted(o, &ITEMS(o->items, item)[i])) {
             count_outage(o, &ITEMS(o->items, item)[i]);
         }
