@@ -52,7 +52,7 @@ def page_fleet(world: World) -> None:
     state, age, local = texts("#rows td")[:3]
     check((state, age) == ("missing, lost", "14 h"), (state, age))
     check(local.endswith(f"{since + datetime.timedelta(hours=5.5):%H:%M}"), f"{local} is not the local time")
-    for width, height in ((390, 844), (1100, 720)):
+    for width, height in ((390, 844), (1100, 760)):
         world.wait("the largest outage", 10, lambda: browser.text("night"))
         for scheme in ("dark", "light"):
             browser.resize(width, height, scheme)
@@ -77,6 +77,7 @@ def page_fleet(world: World) -> None:
     browser.click("#bars button")
     world.wait("one site", 10, lambda: browser.text("matches") == "1 to 25 of 25")
 
+    browser.run("scrollTo(0, 0)")
     world.broker.kill()
     world.wait("the verdict", 20, lambda: browser.text("state") == "Failed" and browser.run(IS_IN_SIGHT, "#outdated"))
     check(not browser.run(IS_IN_SIGHT, "#headline"), "the old count still heads the page")
@@ -113,6 +114,9 @@ def page_morning_after(world: World) -> None:
         browser.picture(f"morning-{width}")
         browser.resize(width, browser.run("return document.body.offsetHeight"))
         browser.picture(f"morning-{width}-whole")
+    layout = """const box = id => document.getElementById(id).getBoundingClientRect();
+        return [box('recent').bottom <= box('names').top, box('rows').bottom <= box('fleet').bottom]"""
+    check(browser.run(layout) == [True, True], "the outages are below the names, or some rows are cut off")
     browser.click("#older")
     world.wait("the older outages", 10, lambda: (len(rows), len(browser.facts("past"))) == (8, 12))
     check(not browser.messages(), "the console is not empty")
@@ -132,6 +136,10 @@ def page_muted_site(world: World) -> None:
     world.wait("the list", 10, lambda: "25 muted" in browser.text("states"))
     check(browser.text("present").endswith("25 offline and muted"), browser.text("present"))
     check("25 of 25 muted" in browser.text("bars"), browser.text("bars"))
+    grey = browser.run("""return [...document.querySelectorAll('#bars button')].map(tile =>
+        [tile.firstChild.textContent, tile.querySelector('rect.muted').getAttribute('width')])""")
+    check(dict(grey) == {site: "100%" if site == "south" else "0%" for site in SITES}, grey)
+    browser.picture("muted")
     browser.click("#states [value=muted]")
     world.wait("the muted names", 10, lambda: browser.text("matches") == "1 to 25 of 25")
     check("offline, expired, muted until " in browser.text("rows"), browser.text("rows"))
@@ -154,6 +162,7 @@ def page_healthy_group(world: World) -> None:
     world.wait("the outages", 10, lambda: browser.text("period").startswith("None"))
     text = browser.run("return document.querySelector('main').innerText")
     check([text.count(name) for name in names] == [1] * 5, text)
+    check("Role" in text and "Tags" not in text, f"the columns are not those with a value: {text}")
     for width, height in ((390, 844), (1280, 900)):
         browser.resize(width, height, "light")
         browser.picture(f"healthy-{width}")
