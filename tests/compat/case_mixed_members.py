@@ -3,20 +3,23 @@
 
 import json
 import os
+import re
 import subprocess
 
 import api
-from case_mixed import previous_actord
+from case_mixed import builds, previous_actord
 from case_serf import start_agents
 from cases import SERF, case
 from clock import check, deadline, now, wait_until
 from ctl import ctl, start_agent
 from follow_program import start_observer
 from processes import ACTORD, ROOT
+from release import Release
 from subscriber import Subscriber, stored_agent
 from world import DEFAULTS
 
 AGENTS = ("a", "b", "c")
+OLD_AGENT = r"the agent (\S+) runs release 0\.7\.0 or older"
 PROGRAMS = [f"{kind}{number}" for kind in "xy" for number in range(2 * len(AGENTS) + 1)]
 
 
@@ -119,25 +122,41 @@ def mixed_members_minimal(world):
 
 
 def mixed_mutes(world):
-    """The previous release ignores the messages about mutes, and `mute` warns of it until it is upgraded."""
+    """A mute that is set on either release reaches the other, and outlasts the upgrade."""
     start_guarded_broker(world)
     topic, old = Subscriber(world), stored_agent(world, "a", program=previous_actord())
-    agents = [stored_agent(world, name) for name in "bc"]
-    program = start_observer(world, "x0")
-    topic.expect("join", [*AGENTS, "x0"], 30)
-    world.wait("the warning", 30, lambda: "the agent a runs release 0.7.0" in ctl(agents[0], "mute", "x0").stderr)
-    program.kill()
-    topic.expect("leave", ["x0"], 40)
-    world.wait("the leave at the previous release", 20, lambda: missing_on(old) == ["x0"])
-    check(not any(map(missing_on, agents)), "the muted name is missing")
+    agents = [old, *(stored_agent(world, name) for name in "bc")]
+    programs = [start_observer(world, name) for name in ("x0", "x1", "x2")]
+    topic.expect("join", [*AGENTS, "x0", "x1", "x2"], 30)
+    for agent, words in (old, ("x0", "--for", "1h")), (agents[1], ("x1", "--for", "1h")):
+        world.wait("the mute", 30, lambda agent=agent, words=words: ctl(agent, "mute", *words).returncode == 0)
+    for program in programs:
+        program.kill()
+    topic.expect("leave", ["x0", "x1", "x2"], 40)
+    world.wait("only x2 missing on each agent", 20, lambda: all(missing_on(agent) == ["x2"] for agent in agents))
     old.terminate()
     check(old.wait(10) == 0, "the previous release has failed")
     topic.expect("leave", ["a"], 30)
     upgraded = stored_agent(world, "a")
     topic.expect("join", ["a"], 30)
-    world.wait("the mute at the upgraded agent", 20, lambda: not missing_on(upgraded))
-    world.wait("the end of the warning", 20, lambda: not ctl(agents[0], "mute", "x0").stderr)
+    world.wait("only x2 missing on the upgraded agent", 20, lambda: missing_on(upgraded) == ["x2"])
+    check(not any(agent.said(OLD_AGENT) for agent in agents), "the previous release is called too old")
     check_nothing_denied(world)
+
+
+def mixed_old_agents(world):
+    """Each agent logs one warning about each agent of release 0.7.0, whatever that agent's profile."""
+    world.start_broker()
+    program = builds.release(Release("0.7.0").commit) / "actord"
+    agents = [stored_agent(world, name) for name in "ab"]
+    stored_agent(world, "plain", program=program)
+    stored_agent(world, "small", "--profile", "minimal", program=program)
+    for name in "x0", "x1":
+        start_observer(world, name)
+        wait_until(now() + 60)
+    for agent in agents:
+        named = sorted(match[1] for line in agent.log if (match := re.search(OLD_AGENT, line)))
+        check(named == ["plain", "small"], f"{agent.name} warns of {named}")
 
 
 def mixed_members_on_serf(world):
@@ -149,6 +168,7 @@ def mixed_members_on_serf(world):
 
 
 if os.environ.get("MIXED") == "yes":
-    for function in (mixed_members, mixed_members_without_files, mixed_members_minimal, mixed_mutes):
+    for function in (mixed_members, mixed_members_without_files, mixed_members_minimal, mixed_mutes,
+                     mixed_old_agents):
         case(seconds=120, timing=DEFAULTS, slack=0.02)(function)
     case(seconds=330, partitioned=True, real_clock=SERF)(mixed_members_on_serf)

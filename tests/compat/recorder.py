@@ -24,6 +24,7 @@ import unit_files
 from case_stored import administer, await_ready, start_member
 from case_stored_files import CONTENTS, MEMBERS, PEER_IP, PEER_NAME, start_unicast, store_records
 from case_stored_journal import store_journal
+from case_stored_mutes import store_mutes
 from case_stored_registers import store_failed_start, store_registers
 from clock import check
 from ctl import ask, ctl, start_agent
@@ -300,9 +301,14 @@ def record_journal(world: World, release: Release) -> None:
     store_journal(world, release.dir / "stored")
 
 
+def record_mutes(world: World, release: Release) -> None:
+    store_mutes(world, release.dir / "stored")
+
+
 RECORDERS = (record_abi, record_constants, record_events, record_python, record_programs, record_command_lines,
              record_configuration, record_units, record_routes, record_streams, record_metrics, record_stores,
-             record_addresses, record_agent_files, record_state, record_registers, record_failed_start, record_journal)
+             record_addresses, record_agent_files, record_state, record_registers, record_failed_start, record_journal,
+             record_mutes)
 
 
 def main(version: str, commit: str) -> None:
