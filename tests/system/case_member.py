@@ -2,7 +2,6 @@
 """The short path in C, with examples/member/member.c as the program."""
 
 import os
-import re
 import signal
 
 import api
@@ -28,13 +27,13 @@ def await_lines(world: World, node: Node, *lines: str) -> None:
     check(sorted(node.log) == sorted(lines), f"{node.name} has printed {node.log}")
 
 
-def start_printed_program(world: World, block: str) -> Node:
-    """Builds and runs a program of the manual with the command below it, on the world's transport."""
-    source, command = manual.blocks(block)
-    (world.dir / "member.c").write_text(re.sub(r"mqtt://broker\.example|serf://127\.0\.0\.1", world.url, source))
+def start_readme_program(world: World) -> Node:
+    """Builds and runs the README's program with the command below it, on the world's transport."""
+    source, command = manual.blocks("readme-member")
+    (world.dir / "sensor.c").write_text(source.replace("mqtt://broker.example", world.url))
     library = ACTORD.parent / ".libs"
     paths = (f"CPATH={ROOT}/include", f"LIBRARY_PATH={library}", f"LD_LIBRARY_PATH={library}")
-    script = command.replace("./member", "exec ./member")
+    script = command.replace("./sensor", "exec ./sensor")
     return world.spawn("program", ["env", "-C", str(world.dir), *paths, "sh", "-c", script])
 
 
@@ -62,14 +61,16 @@ def member_example(world: World) -> None:
 @case(seconds=10)
 def member_of_readme(world: World) -> None:
     """The README's program builds with the README's command, and reports an agent's join and leave."""
+    example = (ROOT / "examples/member/sensor.c").read_text()
+    check(example.endswith(manual.blocks("readme-member")[0]), "the README's program differs from sensor.c")
     world.timing = DEFAULTS
     world.start_broker()
-    program = start_printed_program(world, "readme-member")
+    program = start_readme_program(world)
     agent = world.node("a", groups=("office",))
 
     def await_changes(*lines: str) -> None:
         def changes() -> tuple[str, ...]:
-            return tuple(line for line in list(program.log) if not line.startswith("turn: "))
+            return tuple(line for line in list(program.log) if not line.startswith(("leader: ", "polling ")))
 
         world.wait(f"{len(lines)} lines of the program", 15, lambda: len(changes()) >= len(lines))
         check(changes() == lines, f"the program has printed {program.log}")
@@ -81,17 +82,17 @@ def member_of_readme(world: World) -> None:
 
 @case(seconds=140, timing=DEFAULTS)
 def member_of_manual_ends_gracefully(world: World) -> None:
-    """The programs of the README and doc/serf.md follow the turn. After Ctrl-C or SIGTERM they are not missing."""
+    """The README's program polls beside the README's agent. After Ctrl-C or SIGTERM it is not missing."""
     world.start_broker()
-    agent = stored_agent(world, "a", groups=("office",))
+    agent = stored_agent(world, "a", "--profile", "minimal", groups=("office",))
 
-    def run_until(block: str, stop: signal.Signals) -> None:
-        program = start_printed_program(world, block)
-        world.wait("both turns", 60, lambda: {"join: a", "turn: a", "turn: me"} <= set(program.log))
+    def run_until(stop: signal.Signals) -> None:
+        program = start_readme_program(world)
+        world.wait("a poll", 60, lambda: {"join: a", "leader: me", "polling the sensor"} <= set(program.log))
         program.may_end = True
         stopped = now()
         program.process.send_signal(stop)
-        check(program.wait(3) == 0, f"{block} has ended with {program.process.returncode} at {stop.name}")
+        check(program.wait(3) == 0, f"the program has ended with {program.process.returncode} at {stop.name}")
         leave = world.await_event("leave", 5, stopped, node=agent)
         check(leave["reason"] == "left", leave.data)
         wait_until(now() + 2 * DEFAULTS.cycle)
@@ -100,9 +101,8 @@ def member_of_manual_ends_gracefully(world: World) -> None:
         verdict = ctl(agent, "check")
         check(verdict.returncode == 0, verdict.stdout)
 
-    for block in ("readme-member", "serf-program"):
-        for stop in (signal.SIGINT, signal.SIGTERM):
-            run_until(block, stop)
+    for stop in (signal.SIGINT, signal.SIGTERM):
+        run_until(stop)
 
 
 @case(seconds=35, real_clock=SERF)

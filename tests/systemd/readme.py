@@ -49,7 +49,7 @@ def run_beacon_example(guest: Guest) -> None:
     guest.run("echo 127.0.0.1 broker.example >>/etc/hosts")
     guest.run(manual.block("readme-start"))
     source, command = manual.blocks("readme-member")
-    guest.write("/root/member.c", source)
+    guest.write("/root/sensor.c", source)
 
     def start(unit: str, script: str) -> None:
         guest.write(f"/root/{unit}.sh", script)
