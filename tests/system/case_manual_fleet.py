@@ -4,7 +4,9 @@
 The recipes get the topics and payloads that the firmware uses by default; no real device takes part."""
 
 import json
+from datetime import datetime, timedelta
 
+import api
 import manual
 from case_ctl import on_terminal
 from cases import case
@@ -130,3 +132,35 @@ def recipe_zigbee2mqtt(world: World) -> None:
         tap.publish("zigbee2mqtt/hall light", b'{"state":"ON"}')
         states[name] = "offline"
         await_states(world, agent, states)
+
+
+@case(seconds=10)
+def manual_mutes_from_cron_and_acknowledges(world: World) -> None:
+    """The cron line of doc/alerts.md covers the night. A device that is forgotten is missing again after its return."""
+    world.start_broker()
+    agent, tap = start_keeper(world, "field", "group field { stations = true }"), world.tap("none")
+
+    def change(name: str, state: str, **payload: object) -> None:
+        tap.publish(f"actor/field/station/{name}", json.dumps(payload).encode())
+        world.wait(f"{name} {state}", 10, lambda: any(
+            (row["name"], row["state"]) == (name, state) for row in ask(agent, "stations", "--all")["stations"]))
+
+    def missing() -> int:
+        return api.ask(agent.socket, "/v1/groups/field/names")[1]["counts"]["missing"]
+
+    change("lights", "online")
+    minute, hour, *_, command = manual.block("alert-cron").split(maxsplit=5)
+    done = ctl(agent, *command.partition(">")[0].split()[1:])
+    check(done.returncode == 0 and not done.stderr, done)
+    (mute,) = ask(agent, "mute")["mutes"]
+    length = datetime.fromisoformat(mute["until"]) - datetime.fromisoformat(mute["since"])
+    begins = timedelta(hours=int(hour), minutes=int(minute))
+    check(begins < timedelta(hours=22) and begins + length > timedelta(days=1, hours=6), mute)
+    change("lights", "offline", gone="lost")
+    check(missing() == 0, "the muted device is missing")
+
+    for _ in range(2):
+        change("pump1", "online")
+        change("pump1", "offline", gone="lost")
+        check(missing() == 1, "the dead device is not missing")
+        check(ctl(agent, "forget", "pump1").returncode == 0 and missing() == 0, "the forgotten device is missing")

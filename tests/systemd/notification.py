@@ -32,9 +32,10 @@ def await_entry(guest: Guest, **fields: object) -> dict:
 def add_receivers(pair: Pair) -> None:
     """the manual's hooks are accepted, and the test reports that their servers are down"""
     pair.witness.run("systemctl stop nginx; echo 127.0.1.1 $HOSTNAME.example $HOSTNAME >>/etc/hosts")
+    script = manual.block("alert-mail-script").partition("Subject:")[0] + manual.block("notify-mail")
     for guest in pair.guests:
         guest.run(f"echo {pair.witness.host.address} alerts.example mail.example >>/etc/hosts")
-        guest.write("/usr/local/bin/mail-incident", manual.block("notify-mail"))
+        guest.write("/usr/local/bin/mail-incident", script)
         guest.write(CONFIG, guest.run(f"cat {CONFIG}").removesuffix("}") + manual.block("notify-hooks") + "\n}")
         guest.write("/etc/systemd/system/actord.service.d/boot.conf", BOOT_ID)
         guest.run("chmod 755 /usr/local/bin/mail-incident; actorctl reload")
