@@ -42,8 +42,7 @@ __attribute__((format(printf, 1, 2))) static const char *format_error(const char
 // Returns NULL after the last event type.
 static const char *event_name(int type)
 {
-    const char *name =
-        type <= (int)HOOK_EVENT_VERDICT ? hook_event_name((enum actor_event_type)type) : "?";
+    const char *name = hook_event_name((enum actor_event_type)type);
     return strcmp(name, "?") != 0 ? name : NULL;
 }
 

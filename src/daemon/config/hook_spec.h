@@ -27,7 +27,10 @@ struct hook_action {
 static inline const char *hook_event_name(enum actor_event_type type)
 {
     static const char *const own[] = {"alert", "incident", "health", "verdict"};
-    return type >= HOOK_EVENT_ALERT ? own[type - HOOK_EVENT_ALERT] : actor_event_name(type);
+    if (type < HOOK_EVENT_ALERT || type > HOOK_EVENT_VERDICT) {
+        return actor_event_name(type);
+    }
+    return own[type - HOOK_EVENT_ALERT];
 }
 
 struct hook {
