@@ -115,7 +115,7 @@ def second_agent(pair: Pair) -> None:
 
 
 def production(pair: Pair) -> None:
-    """doc/production.md, typed literally: a device is followed over TLS, also after restarts of broker and agents"""
+    """doc/production.md, typed literally: a device is followed over TLS, also after restarts and a reload"""
     device = pair.witness
     next(guest for guest in pair.guests if guest.init == 0).boot()
     pair.everywhere("systemctl stop actord; find /var/lib/actord -mindepth 1 -delete")
@@ -130,7 +130,7 @@ def production(pair: Pair) -> None:
     device.run(manual.block("production-device"))
     await_list(pair, "1 online, 0 asleep, 0 offline")
     device.run("systemctl restart mosquitto")
-    pair.everywhere("systemctl restart actord")
+    pair.everywhere("systemctl restart actord; systemctl reload actord")
     device.run(manual.block("production-check"), 160)
     wait("the verdict ok", 60, lambda: all(guest.succeeds("actorctl check") for guest in pair.guests))
     await_list(pair, "1 online")

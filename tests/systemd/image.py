@@ -13,7 +13,7 @@ from clock import Failure
 from processes import ROOT
 
 RELEASES = {path.parent.name: path.read_text().split()[-1] for path in ROOT.glob("tests/compat/*/commit.txt")}
-GUEST_PACKAGES = "systemd, systemd-sysv, dbus, polkitd, iproute2, iputils-ping, procps, curl, nginx, sudo"
+GUEST_PACKAGES = "systemd, systemd-sysv, dbus, polkitd, iproute2, iputils-ping, curl, nginx, sudo"
 BROKER_PACKAGES = "mosquitto, mosquitto-clients"
 
 
@@ -65,7 +65,7 @@ def clone(directory: pathlib.Path) -> None:
 
 
 def minimal_system(keep: pathlib.Path) -> pathlib.Path:
-    suite = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    suite = os.environ.get("SUITE") or platform.freedesktop_os_release()["VERSION_CODENAME"]
     root = keep / suite
     if not root.exists():
         shell(
@@ -139,7 +139,7 @@ def library_dependencies(package: pathlib.Path) -> str:
 def source_system(keep: pathlib.Path) -> pathlib.Path:
     """A system without actord's dependencies. What ./demo and ./check install is only in apt's cache."""
     root = minimal_system(keep)
-    satisfy(root, GUEST_PACKAGES)
+    satisfy(root, f"{GUEST_PACKAGES}, procps")
     listed = (ROOT / "packages").read_text()
     sections = re.findall(r"^\[(?:build|build-[a-z]+|demo|demo-mqtt|test)\].*\n((?:\w.*\n)*)", listed, re.MULTILINE)
     satisfy(root, ", ".join(re.findall(r"^[a-z]\S*", "".join(sections), re.MULTILINE)), "--download-only")
