@@ -430,20 +430,47 @@ START_TEST(lone_agent_restarts)
     start(a);
     run_for(MINUTE);
     crash(a);
-    a->clock_ms = 0;
     start(a);
     expect_end_after(MINUTE);
 }
 END_TEST
 
+START_TEST(clock_that_has_gone_back_ends_a_timed_mute)
+{
+    open_world(1, 1);
+    command(a, MUTE_INPUT_MUTE, 0, 1, HOUR);
+    command(a, MUTE_INPUT_MUTE, 1, 1, 0);
+    crash(a);
+    run_for(DAY);
+    a->clock_ms = 0;
+    start(a);
+    expect(!is_muted(a, 0) && is_muted(a, 1), "only the mute without an end lasts");
+}
+END_TEST
+
+START_TEST(time_server_restores_the_end)
+{
+    open_world(1, 1);
+    command(a, MUTE_INPUT_MUTE, 0, 1, HOUR + 3 * MINUTE);
+    crash(a);
+    run_for(HOUR);
+    a->clock_ms -= HOUR; // the board boots with the time of its stop
+    start(a);
+    run_for(MINUTE);
+    a->clock_ms += HOUR;
+    expect_end_after(2 * MINUTE);
+}
+END_TEST
+
 START_TEST(wrong_clock_at_a_restart_is_corrected)
 {
+    static const int64_t errors[] = {5 * MINUTE, DAY, -DAY};
     open_world(1, 2);
     command(a, MUTE_INPUT_MUTE, 1, 500, 0); // more than the questions repeat
     command(a, MUTE_INPUT_MUTE, 0, 1, 10 * MINUTE);
     run_for(MINUTE);
     crash(b);
-    b->clock_ms += _i == 0 ? 5 * MINUTE : DAY;
+    b->clock_ms += errors[_i];
     start(b);
     run_for(MINUTE);
     expect(time_distance(mute_at(b, 0)->until_ms - time_of(b).ms, 8 * MINUTE) < GAP,
@@ -614,7 +641,9 @@ int main(void)
     tcase_add_test(add_case(suite, "MU2: worlds"), last_command_holds_on_all_agents);
     tcase_add_loop_test(add_case(suite, "MU3: steps"), length_is_the_same_on_any_clock, 0, 2);
     tcase_add_test(add_case(suite, "MU3: restart"), lone_agent_restarts);
-    tcase_add_loop_test(add_case(suite, "MU3: wrong"), wrong_clock_at_a_restart_is_corrected, 0, 2);
+    tcase_add_loop_test(add_case(suite, "MU3: wrong"), wrong_clock_at_a_restart_is_corrected, 0, 3);
+    tcase_add_test(add_case(suite, "MU3: back"), clock_that_has_gone_back_ends_a_timed_mute);
+    tcase_add_test(add_case(suite, "MU3: server"), time_server_restores_the_end);
     tcase_add_test(add_case(suite, "MU4: month"), unmute_is_kept_for_a_month);
     tcase_add_test(add_case(suite, "MU4: full"), full_table_refuses_new_names);
     tcase_add_test(add_case(suite, "MU5: silence"), group_without_mutes_is_silent);

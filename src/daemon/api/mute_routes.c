@@ -242,13 +242,15 @@ static json_t *list_warnings(const struct agent_group *group)
     return warnings;
 }
 
+// The other agents log the same in mute_log.c. `until_ms` may be 0.
 static void log_command(const struct agent_group *group, const char *verb, size_t count,
-                        const json_t *words)
+                        const json_t *words, int64_t until_ms)
 {
-    log_printf(ACTOR_LOG_NOTICE, "group %s: %s %zu name%s (%s%s)", group->settings->name, verb,
-               count, count == 1 ? "" : "s",
+    log_printf(ACTOR_LOG_NOTICE, "group %s: %s %zu name%s (%s%s) on %s%s%s", group->settings->name,
+               verb, count, count == 1 ? "" : "s",
                printable_text(json_string_value(json_array_get(words, 0))).text,
-               json_array_size(words) > 1 ? ", ..." : "");
+               json_array_size(words) > 1 ? ", ..." : "", actor_link_name(group->agent->link),
+               until_ms != 0 ? " until " : "", until_ms != 0 ? utc_text(until_ms).text : "");
 }
 
 // Returns 0 for a mute without an end, and -1 if the time is invalid.
@@ -275,7 +277,7 @@ static void mute(struct agent_group *group, const struct selection *selection, i
         return;
     }
     const int64_t until_ms = mute_table_find(table, register_key(names[0]), names[0])->until_ms;
-    log_command(group, "muted", count, words);
+    log_command(group, "muted", count, words, until_ms);
     respond(response, json_pack("{s:I, s:s?, s:o}", "count", (json_int_t)count, "until",
                                 until_ms != 0 ? utc_text(until_ms).text : NULL, "warnings",
                                 list_warnings(group)));
@@ -286,7 +288,12 @@ void mute_routes_mute(struct agent_group *group, const json_t *body, struct resp
     const json_t *words = json_object_get(body, "names");
     const int64_t for_ms = parse_length(json_object_get(body, "for"));
     struct selection selection = {0};
-    if (for_ms < 0) {
+    // Other unknown keys are harmless, but these would leave the mute without an end.
+    if (json_object_get(body, "until") != NULL || json_object_get(body, "duration") != NULL) {
+        response_error(response, 400,
+                       "a mute takes neither `until` nor `duration`, so nothing is changed: give "
+                       "its length in seconds as `for`");
+    } else if (for_ms < 0) {
         response_error(response, 400, "`for` must be from 1 to %d seconds", FOR_MAX_S);
     } else if (has_register(group, response) && select_words(&selection, group, words, response)) {
         mute(group, &selection, for_ms, words, response);
@@ -302,7 +309,7 @@ void mute_routes_unmute(struct agent_group *group, const json_t *body, struct re
         size_t selected;
         const char *const *names = selected_names(&selection, &selected);
         const size_t count = mutes_end(group, names, selected);
-        log_command(group, "unmuted", count, words);
+        log_command(group, "unmuted", count, words, 0);
         respond(response, json_pack("{s:I, s:o}", "count", (json_int_t)count, "warnings",
                                     list_warnings(group)));
     }

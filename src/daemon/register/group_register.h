@@ -10,6 +10,7 @@
 #include "daemon/base/log.h"
 #include "daemon/output/retained.h"
 #include "mute_file.h"
+#include "mute_log.h"
 #include "os/clock.h"
 #include "presence/members/member_register.h"
 #include "presence/mutes/mute_exchange.h"
@@ -72,6 +73,7 @@ struct group_register {
 
     struct mute_exchange mutes;
     struct mute_file mute_file;
+    struct mute_log mute_log;
     struct {
         uint64_t version; // the sum of both tables' versions at the count
         uint32_t count;

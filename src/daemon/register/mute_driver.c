@@ -11,6 +11,12 @@ static void tell(void *context, const uint8_t *message, size_t len)
     actor_tell(self->group->actor, message, len);
 }
 
+static void note_taken(void *context, const struct mute_entry *entry)
+{
+    struct group_register *self = context;
+    mute_log_add(&self->mute_log, entry, self->mutes.facts.now.ns);
+}
+
 static void *allocate(size_t size)
 {
     return calloc(1, size);
@@ -26,7 +32,9 @@ int64_t mute_driver_step(struct group_register *self, struct mute_input input)
                                             .is_linked = facts->is_linked,
                                             .is_observer = facts->is_observer};
     if (input.count > 0) {
-        uv_random(NULL, NULL, &input.origin, sizeof input.origin, 0, NULL);
+        uint8_t random = 0;
+        uv_random(NULL, NULL, &random, sizeof random, 0, NULL);
+        input.origin = mute_log_origin(facts->self, random);
     }
     const int64_t next_ns = mute_exchange_step(&self->mutes, &input);
     // A command may be the last thing before the host is switched off, so its file does not wait.
@@ -38,7 +46,8 @@ int64_t mute_driver_step(struct group_register *self, struct mute_input input)
         return self->mutes.facts.now.ns;
     }
     const int64_t store_ns = mute_file_update(&self->mute_file, &self->mutes.table);
-    return MIN(next_ns, store_ns);
+    const int64_t log_ns = mute_log_flush(&self->mute_log, self->group, self->mutes.facts.now.ns);
+    return MIN(next_ns, MIN(store_ns, log_ns));
 }
 
 int64_t mute_driver_event(struct group_register *self, const struct actor_event *event)
@@ -83,6 +92,8 @@ void mute_driver_open(struct group_register *self, bool *has_memory)
     uv_random(NULL, NULL, &table->seed, sizeof table->seed, 0, NULL);
     mute_table_advance(table, register_now());
     mute_file_open(&self->mute_file, self->group, table, has_memory);
+    table->taken = note_taken;
+    table->context = self;
 }
 
 void mute_driver_close(struct group_register *self)

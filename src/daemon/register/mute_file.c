@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { RECORD_FORMAT = 1, PAUSE_S = 1, RETRY_S = 60 };
+enum { RECORD_FORMAT = 1, PAUSE_S = 1, RETRY_S = 60, RENEW_S = 60 };
 
 // --- Reading -------------------------------------------------------------------------------------
 
@@ -76,6 +76,10 @@ void mute_file_open(struct mute_file *file, const struct agent_group *group,
     }
     json_decref(record);
     file->version = table->version;
+    // Rule MU3: a later time in the file exposes a clock that starts at the same time at each boot.
+    if (table->due_ms != 0 && table->in_force > 0) {
+        file->renew_ns = table->now.ns + RENEW_S * NS_PER_S;
+    }
 }
 
 // --- Writing -------------------------------------------------------------------------------------
@@ -135,7 +139,8 @@ static char *encode(const struct mute_table *table)
 int64_t mute_file_update(struct mute_file *file, const struct mute_table *table)
 {
     const enum stored_record_state state = stored_record_state(&file->record);
-    const bool has_changed = file->version != table->version;
+    const bool is_renewed = file->renew_ns != 0 && table->now.ns >= file->renew_ns;
+    const bool has_changed = file->version != table->version || is_renewed;
     if (state == STORED_RECORD_NO_DIRECTORY || (!has_changed && state != STORED_RECORD_FAILED)) {
         return REGISTER_NEVER;
     }
@@ -148,5 +153,8 @@ int64_t mute_file_update(struct mute_file *file, const struct mute_table *table)
     free(text);
     file->version = table->version;
     file->written_ns = table->now.ns;
+    if (is_renewed) {
+        file->renew_ns = 0;
+    }
     return REGISTER_NEVER;
 }

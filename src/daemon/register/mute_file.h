@@ -10,6 +10,7 @@ struct mute_file {
     struct stored_record record;
     uint64_t version;   // of the table, at the last write
     int64_t written_ns; // 0: the next write needs no pause
+    int64_t renew_ns;   // when the file is written without a change; 0: never
 };
 
 // Restores the stored mutes into the table.

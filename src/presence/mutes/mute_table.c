@@ -219,7 +219,10 @@ static void sweep(struct mute_table *table, int64_t step_ms)
             continue;
         }
         struct mute mute = entry->mute;
-        shift(&mute, step_ms);
+        // Rule MU3: a step forward may be the time for which a board without a clock was off.
+        if (step_ms < 0 || !mute.is_estimated || mute.has_ended) {
+            shift(&mute, step_ms);
+        }
         mute.has_ended |= is_due(table, &mute);
         if (!mute_equals(&mute, &entry->mute)) {
             set(table, entry, mute);
@@ -245,7 +248,7 @@ void mute_table_advance(struct mute_table *table, struct register_time now)
 {
     const int64_t step_ms = now.ms - table->now.ms - (now.ns - table->now.ns) / NS_PER_MS;
     table->now = now;
-    // Rule MU3: a step of the wall clock changes no mute's length.
+    // Rule MU3: a step of the wall clock changes no length that an agent has counted.
     if (time_distance(step_ms, 0) > MUTE_SKEW_MS) {
         sweep(table, step_ms);
     } else if (now.ns >= mute_table_deadline(table)) {
@@ -336,8 +339,15 @@ static void take(struct mute_table *table, const char *name, struct mute mute)
     }
     // Rule MU5: the other agents have received the same message.
     mute_table_acquit(table, entry);
-    if (order > 0) {
-        set(table, entry, mute);
+    if (order == 0) {
+        return;
+    }
+    const bool is_command =
+        mute.stamp_ms != entry->mute.stamp_ms || mute.origin != entry->mute.origin;
+    const bool stays_ended = mute.has_ended && entry->mute.has_ended;
+    set(table, entry, mute);
+    if (is_command && !stays_ended && table->taken != NULL) {
+        table->taken(table->context, entry);
     }
 }
 
@@ -353,10 +363,11 @@ void mute_table_merge(struct mute_table *table, const char *name, struct mute mu
 void mute_table_restore(struct mute_table *table, const char *name, struct mute mute,
                         int64_t written_ms)
 {
-    // Rule MU3: a clock that has gone back, as without a battery, adds no time.
-    if (table->now.ms < written_ms) {
-        shift(&mute, table->now.ms - written_ms);
-    }
     mute.is_estimated |= !mute.has_ended && mute.until_ms != 0;
+    // Rule MU3: after a clock has gone back, as without a battery, any time may have passed.
+    if (table->now.ms < written_ms - MUTE_SKEW_MS) {
+        shift(&mute, table->now.ms - written_ms);
+        mute.has_ended |= mute.is_estimated;
+    }
     take(table, name, mute);
 }

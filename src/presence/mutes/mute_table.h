@@ -16,7 +16,7 @@ enum {
 struct mute {
     int64_t stamp_ms;
     int64_t until_ms; // its end by this agent's wall clock, also if that is past; 0: it has none
-    uint32_t origin;  // random for each command; decides between equal stamps
+    uint32_t origin;  // of the command; decides between equal stamps
     bool has_ended;
     bool is_estimated; // the end rests on the wall clock across a restart
 };
@@ -34,6 +34,9 @@ struct mute_table {
     // Returns zeroed memory, or NULL. Most groups have no mute, so the first one calls this. The
     // caller frees `entries`.
     void *(*allocate)(size_t size);
+    // May be NULL. Gets each entry whose mute another agent's command has begun or ended.
+    void (*taken)(void *context, const struct mute_entry *entry);
+    void *context;
     uint32_t capacity;
     uint64_t seed;
 
