@@ -3,6 +3,7 @@
 
 #include "format/duration.h"
 #include "format/edit_distance.h"
+#include "util/time_units.h"
 
 #include <getopt.h>
 #include <math.h>
@@ -368,6 +369,38 @@ static bool belongs_to(const struct option_row *option, const struct command *co
     return option->commands == NULL;
 }
 
+// `--for 90 min` is two words. The second one is a name if it is no unit, or if the command has no
+// other name.
+static void take_detached_unit(struct args *args, int argc, char **argv, int skipped)
+{
+    char joined[64];
+    int64_t ns;
+    if (optind == argc || is_option(argv[optind]) || duration_parse(optarg, &ns)) {
+        return;
+    }
+    if (skipped == 0 && optind + 1 == argc) {
+        return;
+    }
+    const int len = snprintf(joined, sizeof joined, "%s %s", optarg, argv[optind]);
+    if (len < (int)sizeof joined && duration_parse(joined, &ns) && ns >= NS_PER_S) {
+        args->for_s = (double)ns / 1e9;
+        optind++;
+    } else if (skipped > 0) {
+        args->doubted_unit = argv[optind];
+    }
+}
+
+static void describe_bad_value(const struct option_row *option, char *error_text, size_t error_size)
+{
+    const char *unit = optarg + strspn(optarg, "0123456789. ");
+    if (option->set == set_for && unit != optarg && *unit != '\0' && !duration_is_unit(unit)) {
+        snprintf(error_text, error_size, "--for %s: the unit %s is unknown; use " DURATION_UNITS,
+                 optarg, unit);
+    } else {
+        snprintf(error_text, error_size, "--%s %s: %s", option->name, optarg, option->help);
+    }
+}
+
 // Parses the options. Afterwards the ordinary arguments start at argv[optind]. `command` is NULL
 // when parsing the options before the command name.
 static bool parse_options(struct args *args, int argc, char **argv, const struct command *command,
@@ -401,8 +434,11 @@ static bool parse_options(struct args *args, int argc, char **argv, const struct
             return false;
         }
         if (!set_option(option, args, optarg)) {
-            snprintf(error_text, error_size, "--%s %s: %s", option->name, optarg, option->help);
+            describe_bad_value(option, error_text, error_size);
             return false;
+        }
+        if (option->set == set_for) {
+            take_detached_unit(args, argc, argv, skipped);
         }
     }
     optind -= skipped;

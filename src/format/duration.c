@@ -30,6 +30,11 @@ static double seconds_of_unit(const char *unit, size_t len)
     return 0;
 }
 
+bool duration_is_unit(const char *word)
+{
+    return seconds_of_unit(word, strlen(word)) != 0;
+}
+
 bool duration_parse(const char *text, int64_t *ns)
 {
     double seconds = 0;

@@ -172,6 +172,7 @@ def muted_unseen_name_and_bad_input(world: World) -> None:
     world.await_word(agent, "stored mutes are damaged")
     await_missing(world, agent, {"spare": "unseen"})
     bodies: list[Any] = [True, {"names": []}, {"names": ["a", 1]}, {"names": ["a"], "for": "1h"}]
+    bodies += [{"names": ["a"], "until": "2030-01-01T00:00:00Z"}, {"names": ["a"], "duration": 60}]
     for body in *bodies, {"names": ["k=v"] * 17}:
         check(api.ask(agent.socket, "/v1/groups/g/mute", "POST", body)[0] == 400, f"{body} is accepted")
     check(api.ask(agent.socket, "/v1/groups/g/mutes?after=x")[0] == 400, "a bad position is accepted")
@@ -181,3 +182,43 @@ def muted_unseen_name_and_bad_input(world: World) -> None:
     check(counts == {"online": 1, "asleep": 0, "missing": 0, "muted": 1, "total": 2}, counts)
     run(agent, "unmute", "spare")
     await_missing(world, agent, {"spare": "unseen"})
+
+
+@case(seconds=20, timing=TOLERANT, long_lease=True)
+def mute_states_its_length_and_its_node(world: World) -> None:
+    """The reply has the length, and a wrong unit is named. Each agent logs the node, even from a relay."""
+    options = "--expected", "h", "--log", "notice"
+    first, second, third = (stored_agent(world, name, *options) for name in "abc")
+    await_hearing(world, first)
+    stop(third)
+    for words, length in ("b --for 90 min", "90 min"), ("--for 4 b", "4 s"), ("--for 4 h", "4 s"):
+        reply = run(first, "mute", *words.split())
+        check(reply.startswith("muted 1 name ") and reply.endswith(f" (for {length})\n"), reply)
+    for words, error in (("4hrs",), "the unit hrs is unknown"), (("4", "hrs"), "hrs counts as a name"):
+        done = ctl(first, "mute", "b", "--for", *words)
+        check(done.returncode != 0 and error in done.stderr, done)
+    run(first, "mute", "c", "--for", "1", "d")
+    for agent in first, second:
+        world.await_word(agent, r"muted 1 name \(c\) on a until 2")
+    stop(first)
+    world.await_word(stored_agent(world, "c", *options), r"muted 1 name \(c\) on a until 2")
+    run(second, "unmute", "c")
+    world.await_word(stored_agent(world, "a", *options), r"unmuted 1 name \(c\) on b")
+
+
+@case(seconds=90, timing=TOLERANT, long_lease=True)
+def restored_mute_renews_its_file(world: World) -> None:
+    """The file's time moves on after a start, so that a clock which returns to the same time ends the mute."""
+    agent, file = stored_agent(world, "a"), world.dir / "a/g+a.mutes"
+    await_hearing(world, agent)
+    run(agent, "mute", "a", "--for", "1h")
+    stop(agent)
+    written = json.loads(file.read_text())["record"]["written_ms"]
+    agent = stored_agent(world, "a")
+    world.wait("a later time", 90, lambda: json.loads(file.read_text())["record"]["written_ms"] > written + 50_000)
+    check(muted(agent) == ["a"], "the mute has ended")
+    stop(agent)
+    content = json.loads(file.read_text())
+    content["record"]["written_ms"] += 60_000
+    file.write_text(json.dumps(content))
+    check(not muted(stored_agent(world, "a")), "a clock that is behind the file begins the mute again")

@@ -21,6 +21,7 @@ struct args {
     const char *lock;          // the lock's name
     double timeout_s, ttl_s;   // 0: not given
     double since_s, for_s;     // 0: not given
+    const char *doubted_unit;  // the word after a bare number of --for, if that is no unit; or NULL
     int64_t grace_ns;          // negative: not given
     const struct command *command;
     const char *name; // of the command

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Implements `actorctl mute` and `unmute` with names.
 #include "escape.h"
+#include "format/duration.h"
 #include "handlers.h"
 #include "rest.h"
+
+#include <math.h>
 
 // Returns the response, or NULL with the exit status in `*status`.
 static json_t *send_words(const struct agent *agent, const struct args *args, const char *resource,
@@ -32,6 +35,20 @@ static void print_count(const char *verb, const json_t *response)
     printf("%s %" JSON_INTEGER_FORMAT " name%s", verb, count, count == 1 ? "" : "s");
 }
 
+// The reply states the length, since a bare number counts as seconds.
+static void print_length(double seconds)
+{
+    static const struct {
+        double seconds;
+        const char *name;
+    } units[] = {{86400, "d"}, {3600, "h"}, {60, "min"}, {1, "s"}};
+    int i = 0;
+    while (units[i].seconds > 1 && fmod(seconds, units[i].seconds) > 0) {
+        i++;
+    }
+    printf(" (for %.10g %s)", seconds / units[i].seconds, units[i].name);
+}
+
 int cmd_mute(const struct agent *agent, const struct args *args)
 {
     int status = STATUS_USAGE;
@@ -39,6 +56,11 @@ int cmd_mute(const struct agent *agent, const struct args *args)
         return fail(STATUS_USAGE, "--for needs the names or tags to mute, such as site=south");
     }
     json_t *response = send_words(agent, args, "/mute", &status);
+    if (response == NULL && args->doubted_unit != NULL) {
+        return fail(status,
+                    "%s counts as a name, since it is no unit of --for; those are " DURATION_UNITS,
+                    args->doubted_unit);
+    }
     if (response == NULL) {
         return status;
     }
@@ -49,6 +71,9 @@ int cmd_mute(const struct agent *agent, const struct args *args)
         print_count("muted", response);
         fputs(" until ", stdout);
         escape_print(stdout, until[0] != '\0' ? until : "`actorctl unmute`");
+        if (args->for_s > 0) {
+            print_length(args->for_s);
+        }
         putchar('\n');
     }
     json_decref(response);
