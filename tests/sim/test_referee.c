@@ -831,6 +831,25 @@ static void i20_the_same_epoch_again(bool broken)
     pass(0.1);
 }
 
+// In the twin, two members were apart, and one may have backed the other.
+static void i24_deposed_by_one_that_returns(bool broken)
+{
+    rules.waived = ~(1u << INVARIANT_I24);
+    begin(4);
+    pass(60);
+    lead_steadily(0);
+    move(3, 1);
+    if (!broken) {
+        move(2, 1);
+    }
+    pass(5);
+    lead_steadily(3);
+    pass(5);
+    move(3, 0);
+    pass(1);
+    report_plain(0, EVENT_UNSTEADY);
+}
+
 // A presence notification has allowed the successor to begin.
 static void i17_of_one_that_has_woken(bool broken)
 {
@@ -1324,6 +1343,7 @@ static const struct {
     {INVARIANT_I17, i17_before_the_until_of_a_frozen_one},
     {INVARIANT_I19, i19_no_steady_leader},
     {INVARIANT_I20, i20_the_same_epoch_again},
+    {INVARIANT_I24, i24_deposed_by_one_that_returns},
     {INVARIANT_I18, i18_nobody_leads},
     {INVARIANT_I11, i11_left_out},
     {INVARIANT_I11, i11_never_let_in},

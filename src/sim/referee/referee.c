@@ -8,7 +8,7 @@ const char *invariant_name(enum invariant invariant)
 {
     static const char *const names[] = {"I1",  "I2",  "I3",  "I4",  "I5",  "I6",  "I7",
                                         "I8",  "I10", "I11", "I12", "I13", "I14", "I15",
-                                        "I16", "I17", "I18", "I19", "I20"};
+                                        "I16", "I17", "I18", "I19", "I20", "I24"};
     return names[invariant];
 }
 
@@ -213,7 +213,7 @@ static void on_event(struct referee *r, int node, const struct event *event)
         observe_steady(r, node, world_time_of(r->world, node, event->until_ns), event->epoch);
         break;
     case EVENT_UNSTEADY:
-        observe_unsteady(r, node);
+        observe_unsteady(r, node, event->reason);
         break;
     case EVENT_PING:
     case EVENT_GOOD_NODE:

@@ -36,6 +36,7 @@ enum invariant {
     INVARIANT_I19, // the group has had no steady leader for too long
     // A new steady leader's epoch (fencing token) is not higher than all earlier ones.
     INVARIANT_I20,
+    INVARIANT_I24, // the fault of one member has ended the role of a healthy steady leader
     INVARIANTS
 };
 

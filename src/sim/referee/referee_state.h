@@ -44,6 +44,7 @@ struct node_state {
     bool recovered;
     // when the node's lease as steady leader ends; 0 if it has none
     int64_t steady_ns;
+    int64_t leads_since_ns; // when the node last became the steady leader
     // Until when this node's earlier processes were still catching up after a network change (their
     // `met_ns`). Their lease may outlive them.
     int64_t former_met_ns;
@@ -187,7 +188,7 @@ void observe_settling(struct referee *r, int node);
 
 // --- referee_steady.c ---
 void observe_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch);
-void observe_unsteady(struct referee *r, int node);
+void observe_unsteady(struct referee *r, int node, enum untag_reason reason);
 // Sets the deadline for a new steady leader after a fault or action on the node. Call it before the
 // partition's `disturbed_ns` is updated for that fault.
 void expect_failover(struct referee *r, int node);

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Checks the steady leader, which leads until it fails: there is at most one (invariant I17), a
-// successor takes over in time (invariant I19), and each has a higher epoch than the last
-// (invariant I20).
+// successor takes over in time (invariant I19), each has a higher epoch than the last (invariant
+// I20), and a healthy one stays (invariant I24).
 #include "referee_state.h"
 
 static int64_t latest(int64_t a_ns, int64_t b_ns)
 {
     return a_ns > b_ns ? a_ns : b_ns;
+}
+
+static int64_t earliest(int64_t a_ns, int64_t b_ns)
+{
+    return a_ns < b_ns ? a_ns : b_ns;
 }
 
 static int64_t lease_ns(const struct referee *r)
@@ -128,6 +133,7 @@ void observe_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch
 {
     struct node_state *node_state = &r->nodes[node];
     if (node_state->steady_ns == 0) {
+        node_state->leads_since_ns = r->now_ns;
         r->steady_check_is_due = true;
         check_until(r, node);
         check_epoch(r, node, epoch);
@@ -142,8 +148,102 @@ void observe_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch
     }
 }
 
-void observe_unsteady(struct referee *r, int node)
+// --- One member's fault does not move a healthy leader (invariant I24) ---------------------------
+
+// Returns the other node on which the simulation has acted last, or NOBODY.
+static int last_touched(const struct referee *r, int leader)
 {
+    int last = NOBODY;
+    for (int i = 0; i < r->node_count; i++) {
+        if (i != leader && (last == NOBODY || r->nodes[i].touched_ns > r->nodes[last].touched_ns)) {
+            last = i;
+        }
+    }
+    return last;
+}
+
+static bool is_beside(const struct referee *r, int node, int leader)
+{
+    return is_present(r, node) && r->nodes[node].at == r->nodes[leader].at;
+}
+
+static bool is_preempted(const struct referee *r, int leader)
+{
+    for (int i = 0; i < r->node_count; i++) {
+        const struct preference preference = world_preference(r->world, i);
+        if (preference.preempt && preference.prefer > world_preference(r->world, leader).prefer) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Returns the time in which two nodes that have met learn of each other, and lose `alone`.
+static int64_t acquaintance_ns(const struct referee *r)
+{
+    return merge_bound_ns(r) + lease_ns(r) + gaps_ns(r, 10);
+}
+
+static bool is_calm_since(const struct referee *r, int node, int64_t since_ns)
+{
+    const struct node_state *node_state = &r->nodes[node];
+    return latest(node_state->touched_ns, node_state->met_ns) < since_ns;
+}
+
+// A new leader needs a round trip for its backing, after one timeout for each member that does not
+// respond.
+static int64_t backing_ns(const struct referee *r, int silent_members)
+{
+    return 2 * r->config.latency_max_ns + tolerance_ns(r) + silent_members * gaps_ns(r, 30);
+}
+
+static void check_incumbent(struct referee *r, int leader)
+{
+    int returned = last_touched(r, leader);
+    if (!is_reliable(r) || returned == NOBODY || is_preempted(r, leader)) {
+        return;
+    }
+    // A second fault while both led may have given the rival a backer.
+    int64_t both_ns = r->nodes[leader].leads_since_ns;
+    if (r->nodes[returned].steady_ns != 0) {
+        both_ns = latest(both_ns, r->nodes[returned].leads_since_ns);
+    }
+    int64_t since_ns = earliest(both_ns, r->nodes[returned].touched_ns) - acquaintance_ns(r);
+    if (!is_calm_since(r, leader, since_ns) || !is_present(r, leader)) {
+        return;
+    }
+    if (r->nodes[leader].gone_ns >= since_ns) {
+        return; // a late notification may force it out (rule L6)
+    }
+    int witnesses = 0, silent_members = 1;
+    for (int i = 0; i < r->node_count; i++) {
+        if (i == leader || i == returned || r->nodes[i].began_ns == 0) {
+            continue;
+        }
+        if (!is_calm_since(r, i, since_ns)) {
+            return;
+        }
+        if (is_beside(r, i, leader)) {
+            witnesses += world_is_ready(r->world, i);
+        } else if (is_present(r, i)) {
+            return; // it may have shared a partition with the rival
+        } else {
+            silent_members++;
+        }
+    }
+    int64_t backed_ns = r->nodes[leader].leads_since_ns + backing_ns(r, silent_members);
+    if (witnesses > 0 && backed_ns < r->nodes[returned].touched_ns) {
+        add_violation(r, INVARIANT_I24, "%s has lost the steady role through a fault of %s",
+                      name_at(r, leader), name_at(r, returned));
+    }
+}
+
+void observe_unsteady(struct referee *r, int node, enum untag_reason reason)
+{
+    // The world reports a graceful stop only after its events.
+    if (reason != UNTAG_STOP) {
+        check_incumbent(r, node);
+    }
     r->nodes[node].steady_ns = r->nodes[node].promised_ns = 0;
     partition_of(r, node)->led_ns = r->now_ns;
 }
