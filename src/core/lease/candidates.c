@@ -62,7 +62,7 @@ static bool precedes(const struct engine *e, node_id a, node_id b)
     return name_compare(nodes_name(&e->nodes, a), nodes_name(&e->nodes, b)) < 0;
 }
 
-static node_id best_of(const struct engine *e, bool (*qualifies)(const struct engine *, node_id))
+node_id best_member(const struct engine *e, bool (*qualifies)(const struct engine *, node_id))
 {
     node_id best = NODE_ABSENT, id = NODE_ABSENT;
     for (uint32_t at = 0; next_node(e, &at, &id);) {
@@ -75,7 +75,7 @@ static node_id best_of(const struct engine *e, bool (*qualifies)(const struct en
 
 node_id best_other_candidate(const struct engine *e)
 {
-    return best_of(e, may_succeed);
+    return best_member(e, may_succeed);
 }
 
 uint32_t candidate_rank(const struct engine *e)
@@ -116,7 +116,7 @@ static bool is_working_candidate(const struct engine *e, node_id id)
 
 bool must_give_way(const struct engine *e)
 {
-    return is_passive(e, SELF) && best_of(e, is_working_candidate) != NODE_ABSENT;
+    return is_passive(e, SELF) && best_member(e, is_working_candidate) != NODE_ABSENT;
 }
 
 void candidates_set_work(struct engine *e, bool has_work, struct effects *fx)
@@ -157,7 +157,7 @@ static bool has_other_voters(const struct engine *e, node_id id)
 
 node_id candidate_with_other_voters(const struct engine *e)
 {
-    return best_of(e, has_other_voters);
+    return best_member(e, has_other_voters);
 }
 
 // --- A blocked channel (rule L2) -----------------------------------------------------------------

@@ -11,6 +11,9 @@ bool is_lease_candidate(const struct engine *e, node_id id);
 // Whether `id` is another candidate that has not fallen silent as deputy (rule L11).
 bool may_succeed(const struct engine *e, node_id id);
 
+// Returns the member that ranks first among those that qualify, or NODE_ABSENT.
+node_id best_member(const struct engine *e, bool (*qualifies)(const struct engine *, node_id));
+
 // Returns the best candidate that may succeed this node, or NODE_ABSENT. The highest `prefer`
 // setting wins; in a tie, the node that is earlier in the member list.
 node_id best_other_candidate(const struct engine *e);

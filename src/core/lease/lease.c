@@ -12,6 +12,7 @@
 #include "liveness.h"
 #include "promise.h"
 #include "silence.h"
+#include "support.h"
 
 static const struct renewal no_renewal = {.sent_ns = NEVER, .deputy = NODE_ABSENT};
 
@@ -121,6 +122,22 @@ static node_id choose_deputy(const struct engine *e)
     return may_succeed(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
 }
 
+static bool is_handing_over(const struct engine *e)
+{
+    return e->lease.confirm_by_ns != NEVER || e->lease.release_ns != NEVER;
+}
+
+// Returns the node that the next heartbeat names. A leader without backing names a member that can
+// confirm, even one that cannot lead (rule L4).
+static node_id node_to_name(const struct engine *e)
+{
+    node_id deputy = choose_deputy(e);
+    if (!support_is_wanted(e) || is_handing_over(e) || deputy_check_is_due(e, deputy)) {
+        return deputy;
+    }
+    return support_choose_member(e, deputy);
+}
+
 // Whether the lease is so close to expiry that a heartbeat sent now might arrive too late to stop
 // the backup leader from taking over. That node waits one maximum latency less than the others
 // (rule L3). A raised latency limit does not apply to a lease that was sized for the previous one.
@@ -143,32 +160,19 @@ static int64_t interval_ns(const struct engine *e)
     return e->lease.retains ? earlier(usual_ns, length_ns - reserve_ns) : usual_ns;
 }
 
-// Whether this leader knew no other member until recently. That lasts long enough for a rival to
-// read a heartbeat, although the meeting itself makes members known (rule L4).
-static bool was_alone(const struct engine *e)
-{
-    return e->now_ns - e->lease.alone_ns < lease_length_ns(e) + e->params.gap_ns;
-}
-
-static bool is_backed(const struct engine *e)
-{
-    return !was_alone(e) &&
-           e->now_ns - e->lease.confirmed_ns < lease_length_ns(e) + e->params.gap_ns;
-}
-
 static void send_heartbeat(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
     bool late = is_late(e);
-    node_id deputy = late ? lease->counted.deputy : choose_deputy(e);
+    node_id deputy = late ? lease->counted.deputy : node_to_name(e);
     struct message *m = send_message(e, MESSAGE_BEAT, fx);
     m->lease.for_ms = length_ms(e);
     m->lease.deputy = deputy != NODE_ABSENT ? nodes_name(&e->nodes, deputy) : NAME_NONE;
-    bool is_urgent = late || lease->confirm_by_ns != NEVER || lease->release_ns != NEVER;
-    m->lease.confirm = is_urgent || deputy_check_is_due(e, deputy);
+    bool is_urgent = late || is_handing_over(e);
+    bool seeks_backing = support_is_wanted(e) && deputy != NODE_ABSENT;
+    m->lease.confirm = is_urgent || seeks_backing || deputy_check_is_due(e, deputy);
     note_renewal(e, deputy, late);
-    m->lease.alone = was_alone(e);
-    m->lease.backed = is_backed(e);
+    support_describe(e, m);
     m->lease.passive = is_passive(e, SELF);
     if (is_voting(e)) {
         ballots_open(e, m);
@@ -619,27 +623,20 @@ static void handle_forced_claim(struct engine *e, const struct message *m, struc
     }
 }
 
-// Whether this leader has kept more members than the sender of `heartbeat`. A rival's own earlier
-// confirmations do not count against it (rule L4).
-static bool has_more_support(const struct engine *e, node_id rival, const struct message *heartbeat)
-{
-    // A passive leader never displaces one that has work.
-    if (heartbeat->lease.passive != is_passive(e, SELF)) {
-        return heartbeat->lease.passive;
-    }
-    int own = (is_backed(e) && e->lease.confirmed_by != rival) - was_alone(e);
-    return own > heartbeat->lease.backed - heartbeat->lease.alone;
-}
-
 // Handles another leader's heartbeat whose epoch is not below this node's. If this node stays,
 // renew() takes a higher epoch, to which the rival yields.
 static void handle_rival(struct engine *e, node_id rival, const struct message *m,
                          struct effects *fx)
 {
     if (e->lease.state == LEASE_LEADING && m->epoch > e->lease.epoch &&
-        has_more_support(e, rival, m)) {
+        support_exceeds(e, rival, m)) {
         emit_note(fx, NOTE_INCUMBENT, m->node);
         e->lease.overtake_ns = NEVER;
+        // A member may confirm the rival before it reads the new epoch. The next heartbeats show
+        // as much support, so that the rival still yields.
+        if (support_is_backed(e)) {
+            e->lease.confirmed_ns = e->now_ns;
+        }
     } else {
         emit_note(fx, NOTE_OTHER_LEADER, m->node);
         yield(e, UNTAG_HANDOVER, m->node, fx);
@@ -731,7 +728,10 @@ static void renew(struct engine *e, struct effects *fx)
         ballots_clear(e);
         lease->send_ns = e->now_ns;
     }
-    if (choose_deputy(e) != lease->newest.deputy && lease->newest.sent_ns != NEVER) {
+    if (support_has_ended(e)) {
+        lease->confirmed_ns = LONG_AGO_NS;
+    }
+    if (node_to_name(e) != lease->newest.deputy && lease->newest.sent_ns != NEVER) {
         lease_schedule_heartbeat(e);
     }
     if (e->now_ns >= heartbeat_due_ns(e)) {

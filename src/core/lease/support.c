@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: MIT
+#include "support.h"
+
+#include "candidates.h"
+#include "core/base/lease_query.h"
+#include "core/base/predicates.h"
+#include "deputy.h"
+
+enum support {
+    SUPPORT_ALONE,  // the leader has only just met its first other member
+    SUPPORT_NONE,   // no member has confirmed its heartbeats
+    SUPPORT_BACKED, // a member has confirmed one in this term
+    SUPPORT_RECENT, // a member has confirmed one within the last lease
+};
+
+// The time lasts long enough for a rival to read a heartbeat.
+static bool is_recent(const struct engine *e, int64_t at_ns)
+{
+    return e->now_ns - at_ns < lease_length_ns(e) + e->params.gap_ns;
+}
+
+// --- The members that can confirm ----------------------------------------------------------------
+
+// A firmware node looks like any other member, but never confirms. A member that has sent no lease
+// message is therefore asked only once in a term, unless it joins again.
+static bool may_confirm(const struct engine *e, node_id id)
+{
+    if (id == SELF || id == NODE_ABSENT) {
+        return false;
+    }
+    const struct node *node = nodes_get(&e->nodes, id);
+    // A rival's member list omits this leader's members for a moment, but ends no membership.
+    bool is_member = node->seen || (node->member && node->is_actord);
+    if (!is_member || node->gone || node->send_only_ns != 0) {
+        return false;
+    }
+    if (node->present && !node->heard) {
+        return false; // it may only listen (rule J1)
+    }
+    if (deputy_is_silent(e, id)) {
+        return false;
+    }
+    return node->can_respond || node->unconfirmed_ns < later(e->lease.claimed_ns, node->joined_ns);
+}
+
+static bool knows_confirmer_besides(const struct engine *e, node_id except)
+{
+    for (uint32_t i = 0; i < e->nodes.count; i++) {
+        if (e->nodes.order[i] != except && may_confirm(e, e->nodes.order[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+node_id support_choose_member(const struct engine *e, node_id deputy)
+{
+    return may_confirm(e, deputy) ? deputy : best_member(e, may_confirm);
+}
+
+// --- This leader's backing -----------------------------------------------------------------------
+
+bool support_is_backed(const struct engine *e)
+{
+    return e->lease.confirmed_ns != LONG_AGO_NS;
+}
+
+bool support_has_ended(const struct engine *e)
+{
+    if (!support_is_backed(e) || is_recent(e, e->lease.confirmed_ns)) {
+        return false;
+    }
+    return !knows_confirmer_besides(e, NODE_ABSENT);
+}
+
+// Under voting, the votes decide between two leaders.
+bool support_is_wanted(const struct engine *e)
+{
+    return !support_is_backed(e) && !is_voting(e);
+}
+
+static enum support own_support(const struct engine *e)
+{
+    if (is_recent(e, e->lease.alone_ns)) {
+        return SUPPORT_ALONE;
+    }
+    if (is_recent(e, e->lease.confirmed_ns)) {
+        return SUPPORT_RECENT;
+    }
+    return support_is_backed(e) ? SUPPORT_BACKED : SUPPORT_NONE;
+}
+
+// --- Heartbeats ----------------------------------------------------------------------------------
+
+// A leader without backing asks each deputy that it names. A deputy that is not asked therefore
+// shows the backing, and an idle group sends no further key.
+static bool implies_backing(const struct message *heartbeat)
+{
+    return !name_is_none(heartbeat->lease.deputy) && !heartbeat->lease.confirm;
+}
+
+void support_describe(const struct engine *e, struct message *heartbeat)
+{
+    enum support own = own_support(e);
+    heartbeat->lease.alone = own == SUPPORT_ALONE;
+    heartbeat->lease.backed = own == SUPPORT_RECENT;
+    if (own == SUPPORT_BACKED && !implies_backing(heartbeat)) {
+        heartbeat->lease.backed = true;
+    }
+}
+
+static enum support support_of(const struct message *heartbeat)
+{
+    if (heartbeat->lease.alone) {
+        return SUPPORT_ALONE;
+    }
+    if (heartbeat->lease.backed) {
+        return SUPPORT_RECENT;
+    }
+    return implies_backing(heartbeat) ? SUPPORT_BACKED : SUPPORT_NONE;
+}
+
+bool support_exceeds(const struct engine *e, node_id rival, const struct message *heartbeat)
+{
+    // A passive leader never displaces one that has work.
+    if (heartbeat->lease.passive != is_passive(e, SELF)) {
+        return heartbeat->lease.passive;
+    }
+    enum support own = own_support(e);
+    // The rival's own confirmation does not show which of the two was cut off. A third member
+    // does, because it would have backed the rival if this leader had been.
+    if (own > SUPPORT_NONE && e->lease.confirmed_by == rival) {
+        own = knows_confirmer_besides(e, rival) ? SUPPORT_BACKED : SUPPORT_NONE;
+    }
+    return own > support_of(heartbeat);
+}
