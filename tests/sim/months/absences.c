@@ -7,6 +7,7 @@
 
 enum { SIGNS = 16, TRUTHS = 1024 };
 #define NOTICING_NS (4 * GAP_NS)
+#define MEMBER_ERROR_NS (30 * NS_PER_S) // of a length, since agents see a member's changes apart
 
 // An absence, as its makers have written it.
 struct truth {
@@ -15,6 +16,7 @@ struct truth {
     uint32_t lead_ms;
     int64_t joined_ms[AGENTS_MAX + 1]; // agents that are apart may each make the join
     int joins;
+    bool is_skewed; // two agents' clocks have differed by over an hour during it
 };
 
 static struct past {
@@ -52,6 +54,16 @@ void absences_note_fault(void)
 void absences_note_loss(void)
 {
     loss_ns = site.now_ns;
+}
+
+static bool do_clocks_differ(void)
+{
+    int64_t earliest_ms = agents[0].clock_ms, latest_ms = earliest_ms;
+    FOR_AGENTS (agent) {
+        earliest_ms = MIN(earliest_ms, agent->clock_ms);
+        latest_ms = MAX(latest_ms, agent->clock_ms);
+    }
+    return latest_ms - earliest_ms > HOUR_NS / NS_PER_MS;
 }
 
 static int64_t true_ns(const struct agent *agent, int64_t time_ms)
@@ -103,14 +115,17 @@ static struct truth *judge_leave(const struct agent *agent, int name, const stru
     const int64_t left_ns = true_ns(agent, absence->left_ms);
     // A member's leave waits for its agent's rank.
     const int64_t wait_ns = name < STATIONS ? NOTICING_NS : 5 * NS_PER_MINUTE;
-    require(llabs(site.now_ns - left_ns) <= wait_ns, name, "has a leave at an invented time");
+    const bool is_skewed = do_clocks_differ();
+    require(is_skewed || llabs(site.now_ns - left_ns) <= wait_ns, name,
+            "has a leave at an invented time");
     require(past->truth_count < TRUTHS - 1, name, "has absences without end");
-    if (name < STATIONS) {
+    if (name < STATIONS && !is_skewed) {
         judge_beginning(name, absence, left_ns);
     }
     past->truth_count = MIN(past->truth_count + 1, TRUTHS);
     past->truths[past->truth_count - 1] =
-        (struct truth){absence->left_ms, left_ns, agent->clock_ms, .lead_ms = absence->lead_ms};
+        (struct truth){absence->left_ms, left_ns, agent->clock_ms, .lead_ms = absence->lead_ms,
+                       .is_skewed = is_skewed};
     return &past->truths[past->truth_count - 1];
 }
 
@@ -134,7 +149,8 @@ static void judge_join(const struct agent *agent, int name, const struct absence
         return;
     }
     const int64_t error_ns = absence->missing_ms * NS_PER_MS - (joined_ns - truth->left_ns);
-    require(llabs(error_ns) <= NOTICING_NS, name, "has an absence of a wrong length");
+    const int64_t tolerance_ns = name < STATIONS ? NOTICING_NS : MEMBER_ERROR_NS;
+    require(llabs(error_ns) <= tolerance_ns, name, "has an absence of a wrong length");
     require((absence->absent_s != 0) == (absence->lead_ms != 0), name,
             "has `absent` without a beginning, or the reverse");
     if (absence->absent_s == 0) {
@@ -149,6 +165,16 @@ static void judge_join(const struct agent *agent, int name, const struct absence
             "has an absence that ends with no report");
 }
 
+static bool is_new_join(const struct truth *truth, const struct absence *absence)
+{
+    for (int i = 0; i < truth->joins; i++) {
+        if (truth->joined_ms[i] == absence->joined_ms) {
+            return false;
+        }
+    }
+    return absence->joined_ms != 0;
+}
+
 static void judge(struct agent *agent, int name, const struct absence *absence)
 {
     struct truth *truth = find_truth(name, absence->left_ms);
@@ -156,17 +182,16 @@ static void judge(struct agent *agent, int name, const struct absence *absence)
     if (is_maker) {
         truth = judge_leave(agent, name, absence);
     }
-    require(absence->lead_ms == 0 || absence->lead_ms == truth->lead_ms, name,
-            "has a changed beginning");
+    truth->is_skewed |= do_clocks_differ() && (absence->is_open || is_new_join(truth, absence));
+    if (truth->is_skewed) {
+        return;
+    }
+    require(absence->lead_ms == 0 || time_distance(absence->lead_ms, truth->lead_ms) <= MS_PER_S,
+            name, "has a changed beginning");
     if (absence->is_open && agent->absences[name].left_ms != absence->left_ms) {
         agent->absences[name] = (struct known_absence){absence->left_ms, agent->clock_ms, is_maker};
     }
-    for (int i = 0; i < truth->joins; i++) {
-        if (truth->joined_ms[i] == absence->joined_ms) {
-            return;
-        }
-    }
-    if (absence->joined_ms != 0) {
+    if (is_new_join(truth, absence)) {
         judge_join(agent, name, absence, truth);
         truth->joins = MIN(truth->joins + 1, AGENTS_MAX + 1);
         truth->joined_ms[truth->joins - 1] = absence->joined_ms;
@@ -188,9 +213,18 @@ static int64_t left_ns_of(int name, const struct absence *absence)
     return truth != NULL ? truth->left_ns : 0;
 }
 
+static bool is_skewed(int name, const struct absence *absence)
+{
+    const struct truth *truth = find_truth(name, absence->left_ms);
+    return truth != NULL && truth->is_skewed;
+}
+
 static void compare(int name, const struct absence *one, const struct absence *other)
 {
     const int64_t one_ns = left_ns_of(name, one), other_ns = left_ns_of(name, other);
+    if (is_skewed(name, one) || is_skewed(name, other)) {
+        return;
+    }
     // An agent that has lost its files may lack an absence that had ended by then.
     if (!one->is_open && MAX(one_ns, other_ns) < loss_ns) {
         return;
