@@ -26,12 +26,6 @@ void absence_begin(struct register_entry *entry, enum name_reason reason, struct
     }
 }
 
-void absence_witness(struct register_entry *entry, int64_t left_ns)
-{
-    entry->learned.ns = left_ns;
-    entry->saw_leave = true;
-}
-
 // Rule R18. Returns 0 if the time since the leave is unknown.
 static int64_t measure_ms(const struct register_entry *entry, struct register_time at)
 {

@@ -12,9 +12,6 @@ void absence_begin(struct register_entry *entry, enum name_reason reason, struct
 // Ends the open absence of the entry's row, if there is one. That of a forgotten name gets no join.
 void absence_end(struct register_entry *entry, struct register_time at);
 
-// Notes that this process has seen the leave of the open absence, which another agent has made.
-void absence_witness(struct register_entry *entry, int64_t left_ns);
-
 // Adds what `loser` knows to the absences of `row`, which has won over it. A row of release 0.7.0
 // or from a state topic has none, and gets them from its state. `is_next`: no change lies between
 // the two rows.

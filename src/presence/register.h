@@ -196,7 +196,7 @@ struct register_entry {
     char *details;      // for the caller
     uint32_t next;      // the next entry of the bucket or of the unused ones, from 1
     bool is_state_held; // see state_topics_hold()
-    bool saw_leave;     // `learned.ns` is the time of that absence's leave
+    bool saw_leave;     // this process has made that absence's leave, at `learned`
     char name[REGISTER_NAME_BYTES];
 };
 

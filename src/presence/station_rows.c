@@ -289,19 +289,6 @@ static void overrule(struct station_publisher *p, struct register_entry *entry,
     change_row(p, entry, &own);
 }
 
-// Rule R18: the leave has only just happened if this agent has heard the same beginning.
-static void witness_leave(const struct station_publisher *p, struct register_entry *entry)
-{
-    const struct absence *absence = &entry->row.absences[0];
-    const int64_t left_ns = entry->observed.began_ns + absence->lead_ms * NS_PER_MS;
-    if (!absence->is_open || absence->lead_ms == 0 || entry->observed.began_ns == 0) {
-        return;
-    }
-    if (!entry->saw_leave && time_distance(now_of(p), left_ns) <= REGISTER_STALL_GAPS * p->gap_ns) {
-        absence_witness(entry, left_ns);
-    }
-}
-
 struct register_entry *station_publisher_admit(struct station_publisher *p, const char *name,
                                                const struct register_row *row)
 {
@@ -333,7 +320,6 @@ void station_publisher_merge(struct station_publisher *p, struct register_entry 
         overrule(p, entry, &row);
     } else if (row.serial != old.serial || row.state != old.state) {
         set_row(p, entry, &row);
-        witness_leave(p, entry);
         entry->station.has_new_tags &= is_old; // the publisher has heard them too
         station_register_follow(p->stations, entry, memo, is_old);
         register_owe(names, entry, p->publishes ? DEBT_STATE : DEBT_STATE_AGAIN);

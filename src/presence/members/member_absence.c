@@ -10,6 +10,16 @@ static bool is_join_pending(const struct register_entry *entry)
     return entry->member.reason == NAME_NEW || entry->member.reason == NAME_RETURNED;
 }
 
+// Rule R18: a member that shows itself just after an interruption may have been back for long.
+static bool may_have_missed_return(const struct member_register *m,
+                                   const struct register_entry *entry)
+{
+    if (is_self(m, entry) || entry->learned.ns > m->resumed_ns) {
+        return false;
+    }
+    return entry->member.changed_ns < m->settled_ns;
+}
+
 void member_absence_note(const struct member_register *m, struct register_entry *entry)
 {
     const int64_t changed_ns = entry->member.changed_ns;
@@ -18,11 +28,23 @@ void member_absence_note(const struct member_register *m, struct register_entry 
     }
     const int64_t age_ms = (m->facts.now.ns - changed_ns) / NS_PER_MS;
     const struct register_time at = {changed_ns, m->facts.now.ms - age_ms};
-    if (is_join_pending(entry)) {
-        absence_end(entry, at);
-    } else {
+    if (!is_join_pending(entry)) {
         absence_begin(entry, entry->member.reason, at);
+    } else if (may_have_missed_return(m, entry)) {
+        entry->row.absences[0].is_open = false;
+    } else {
+        absence_end(entry, at);
     }
+}
+
+// Until its timeout after an interruption has passed, this agent takes a silent member for present.
+static bool has_settled_before(const struct member_register *m, const struct absence *absence)
+{
+    const int64_t settled_ms = m->facts.now.ms + (m->settled_ns - m->facts.now.ns) / NS_PER_MS;
+    if (absence->joined_ms != 0 && absence->joined_ms < settled_ms) {
+        return false;
+    }
+    return m->facts.now.ns >= m->settled_ns;
 }
 
 void member_absence_merge(const struct member_register *m, const struct register_entry *entry,
@@ -31,7 +53,7 @@ void member_absence_merge(const struct member_register *m, const struct register
     const struct register_row *own = &entry->row;
     if (row->since_ms == own->since_ms && row->state == own->state) {
         // Rule T1: an absence that only the other agent has seen was none.
-        const bool has_heard = name_is_joined(own->state) && m->facts.now.ns >= m->settled_ns;
+        const bool has_heard = name_is_joined(own->state) && has_settled_before(m, other->absences);
         const bool is_false = has_heard && other->absences[0].left_ms >= own->since_ms;
         if (!is_false && entry->member.changed_ns == 0) {
             absences_merge(row, other, false);
@@ -55,30 +77,4 @@ bool member_absence_is_news(const struct register_row *row, const struct registe
     struct register_row taught = *other;
     absences_merge(&taught, row, false);
     return absences_differ(&taught, other);
-}
-
-void member_absence_follow(const struct member_register *m, struct register_entry *entry)
-{
-    const int64_t seen_ns =
-        entry->member.changed_ns != 0 ? entry->member.changed_ns : m->facts.now.ns;
-    if (name_is_joined(entry->observed.state) || entry->member.is_missed || entry->saw_leave) {
-        return;
-    }
-    // Rule R18: the row and this agent's own observation have come together.
-    if (time_distance(seen_ns, entry->learned.ns) <= REGISTER_STALL_GAPS * m->facts.gap_ns) {
-        absence_witness(entry, MIN(seen_ns, entry->learned.ns));
-    }
-}
-
-void member_absence_expect(const struct member_register *m, struct register_entry *entry,
-                           const struct register_row *other)
-{
-    // After an interruption, the member may have been back for long.
-    if (entry->member.changed_ns < m->settled_ns) {
-        return;
-    }
-    if (is_join_pending(entry) && name_is_joined(other->state) &&
-        other->serial > entry->row.serial) {
-        member_absence_note(m, entry);
-    }
 }

@@ -59,13 +59,6 @@ void member_absence_merge(const struct member_register *m, const struct register
 // Whether the sender of `other` would learn from `row`, which has the same state.
 bool member_absence_is_news(const struct register_row *row, const struct register_row *other);
 
-// The row has, from another agent, the change that this one has seen.
-void member_absence_follow(const struct member_register *m, struct register_entry *entry);
-
-// Call this before merging a row, whose maker may not know the absence that its join ends.
-void member_absence_expect(const struct member_register *m, struct register_entry *entry,
-                           const struct register_row *other);
-
 // --- member_rows.c ---
 
 void rows_set(struct member_register *m, struct register_entry *entry, struct register_row row);

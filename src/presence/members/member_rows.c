@@ -181,8 +181,6 @@ void rows_submit(struct member_register *m, struct register_entry *entry, enum n
         member_absence_note(m, entry); // the state will lack the change that this one replaces
         entry->member.changed_ns = m->facts.now.ns;
         entry->member.reason = reason;
-    } else {
-        member_absence_follow(m, entry);
     }
     if (!m->facts.has_topic) {
         return;
@@ -295,7 +293,6 @@ static void follow_state(struct member_register *m, struct register_entry *entry
 {
     const struct register_row *row = &entry->row;
     if (entry->member.changed_ns != 0 && has_state(row, name_is_joined(entry->observed.state))) {
-        member_absence_follow(m, entry);
         entry->member.changed_ns = 0;
         m->relieved_ns = m->facts.now.ns;
     }
@@ -325,7 +322,6 @@ void rows_take(struct member_register *m, const struct told_row *told)
     if (entry == NULL) {
         return;
     }
-    member_absence_expect(m, entry, &told->row);
     const struct register_row old = entry->row, row = merged(m, entry, told);
     const bool is_news = member_row_hash(&row) != member_row_hash(&old);
     if (is_news && sightings_find(m, entry->key) >= 0) {
