@@ -81,7 +81,9 @@ void station_absence_end(struct register_entry *entry, struct register_time now)
     const struct observation *observed = &entry->observed;
     const struct register_row *row = &entry->row;
     struct absence *absence = &entry->row.absences[0];
-    if (!absence->is_open) {
+    // Rule R18: a return whose time is unknown ends the absence without a join.
+    if (!absence->is_open || observed->returned_ns == 0) {
+        absence->is_open = false;
         return;
     }
     absence_end(entry, now);
@@ -89,7 +91,7 @@ void station_absence_end(struct register_entry *entry, struct register_time now)
         return;
     }
     // The join may have waited for a publisher.
-    const int64_t wait_ns = observed->returned_ns != 0 ? now.ns - observed->returned_ns : 0;
+    const int64_t wait_ns = now.ns - observed->returned_ns;
     const int64_t away_ms = absence->missing_ms - wait_ns / NS_PER_MS;
     const int64_t absent_ms = absence->lead_ms + away_ms;
     absence->absent_s = (uint32_t)MIN(MAX((absent_ms + MS_PER_S / 2) / MS_PER_S, 1), UINT32_MAX);

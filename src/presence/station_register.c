@@ -203,6 +203,21 @@ void station_register_retag(struct station_register *s, struct register_entry *e
 
 // --- Fresh messages ------------------------------------------------------------------------------
 
+// Rule R18: whether the station may have returned while this agent could not hear.
+static bool may_have_missed_return(const struct station_register *s,
+                                   const struct register_entry *entry,
+                                   const struct station_message *report)
+{
+    if (!report->is_later) {
+        return false;
+    }
+    if (entry->saw_leave && entry->learned.ns > s->resumed_ns) {
+        return false;
+    }
+    // A station with regular reports would have shown itself by that time.
+    return report->for_s == 0 || s->now.ns < s->resumed_ns + silence_ns(report->for_s);
+}
+
 static void note_return(const struct station_register *s, struct register_entry *entry,
                         const struct observation *old, const struct station_message *report)
 {
@@ -210,10 +225,13 @@ static void note_return(const struct station_register *s, struct register_entry 
     if (entry->row.state != NAME_OFFLINE) {
         return;
     }
-    // Only the first report has the ages, and others may follow it before the join.
-    if (old->returned_ns != 0) {
+    // The first evidence dates the return, and reports may follow it before the join.
+    if (name_is_joined(old->state)) {
         observed->returned_ns = old->returned_ns;
         observed->ages = old->ages;
+        return;
+    }
+    if (may_have_missed_return(s, entry, report)) {
         return;
     }
     observed->returned_ns = s->now.ns;
@@ -564,6 +582,10 @@ static void presume(struct station_register *s, struct register_entry *entry,
     const struct register_row *row = &entry->row;
     if (name_is_joined(memo->observed.state)) {
         *observed = memo_resume(memo, s->now.ns);
+        // The timeout of an agent that has just thawed includes its freeze.
+        if (observed->deadline_ns != REGISTER_NEVER) {
+            observed->deadline_ns = MIN(observed->deadline_ns, grace_ns(s, observed));
+        }
     } else {
         *observed = (struct observation){.deadline_ns = REGISTER_NEVER,
                                          .for_s = row->for_s,
@@ -704,6 +726,9 @@ static void delay_will(const struct station_register *s, struct observation *obs
 
 void station_register_excuse(struct station_register *s, int64_t outage_ns, bool doubts_wills)
 {
+    if (doubts_wills) {
+        s->resumed_ns = s->now.ns;
+    }
     FOR_ENTRIES (entry, &s->names) {
         if (doubts_wills || !has_will(&entry->observed)) {
             interrupt(s, entry, outage_ns);
@@ -715,6 +740,7 @@ void station_register_excuse(struct station_register *s, int64_t outage_ns, bool
 
 void station_register_resume(struct station_register *s, uint16_t source, int64_t outage_ns)
 {
+    s->resumed_ns = s->now.ns;
     FOR_ENTRIES (entry, &s->names) {
         bool may_be_affected = entry->observed.source == source || entry->observed.source == 0;
         if (may_be_affected && !entry->observed.is_present) {

@@ -19,6 +19,7 @@ struct station_message {
     bool is_old;        // it was retained, and so may be of any age
     bool is_last_word;  // a watched device's will, which also counts for an unknown name
     bool is_telemetry;  // a sign of life, as opposed to a word that names the device's state
+    bool is_later;      // a report that its connection may have sent after others (rule R18)
     bool keeps_timeout; // without `for_s`, it keeps the timeout that the name has
 };
 
@@ -33,6 +34,7 @@ struct station_register {
     int64_t review_ns;    // no entry with DEBT_REVIEW may change its row earlier
     int64_t full_ns;      // until then, a station counts as refused for lack of room
     int64_t duplicate_ns; // the latest `duplicate_ns` of the entries
+    int64_t resumed_ns;   // the end of the last interruption in which reports may have been lost
     int64_t swept_ns;     // when a full table was last searched for names without a row
     // Like `earliest_ns`, for the entries whose position leaves that remainder. An expiry thus
     // searches only its own slice of the table.

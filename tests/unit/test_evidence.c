@@ -766,6 +766,85 @@ START_TEST(search_for_changes_skips_most_of_a_large_table)
 }
 END_TEST
 
+// Returns the absence of a device that has left, whose agent restarts, and that then shows itself.
+static const struct absence *return_after_restart(int pause_s, struct station_message evidence)
+{
+    SAY(NAME_ONLINE, .for_s = evidence.for_s);
+    run(1);
+    WILL(.for_s = evidence.for_s);
+    expect_leave_after(LEAVE_AFTER_S);
+    restart(true);
+    run(pause_s);
+    station_register_receive(&agent.stations, "x", &evidence);
+    SAY(NAME_ONLINE, .for_s = evidence.for_s);
+    run(10);
+    ck_assert_int_eq(agent.memory[0].row.state, NAME_ONLINE);
+    ck_assert(!agent.memory[0].row.absences[0].is_open);
+    return agent.memory[0].row.absences;
+}
+
+static void expect_unknown_return(const struct absence *absence)
+{
+    ck_assert_int_eq(absence->joined_ms, 0);
+    ck_assert_int_eq(absence->missing_ms, 0);
+    ck_assert_uint_eq(agent.memory[0].row.absent_s, 0);
+}
+
+START_TEST(retained_word_dates_no_return)
+{
+    expect_unknown_return(
+        return_after_restart(0, (struct station_message){NAME_ONLINE, .is_old = true}));
+}
+END_TEST
+
+START_TEST(later_report_of_a_connection_dates_no_return)
+{
+    expect_unknown_return(return_after_restart(
+        50, (struct station_message){NAME_ONLINE, .for_s = 60, .is_later = true}));
+}
+END_TEST
+
+START_TEST(first_report_of_a_connection_dates_the_return)
+{
+    const struct absence *absence =
+        return_after_restart(50, (struct station_message){NAME_ONLINE, .for_s = 60});
+    ck_assert_int_eq(absence->missing_ms / MS_PER_S, 2 + 10 + 50);
+    ck_assert_uint_eq(absence->absent_s, LEAVE_AFTER_S + 2 + 10 + 50);
+}
+END_TEST
+
+START_TEST(any_report_dates_the_return_after_two_silent_periods)
+{
+    const struct absence *absence = return_after_restart(
+        150, (struct station_message){NAME_ONLINE, .for_s = 60, .is_later = true});
+    ck_assert_uint_eq(absence->absent_s, LEAVE_AFTER_S + 2 + 10 + 150);
+}
+END_TEST
+
+START_TEST(any_report_dates_a_return_without_an_interruption)
+{
+    SAY(NAME_ONLINE, .for_s = 600);
+    run(1);
+    WILL(.for_s = 600);
+    run(100);
+    SAY(NAME_ONLINE, .for_s = 600, .is_later = true);
+    run(1);
+    ck_assert_uint_eq(agent.memory[0].row.absent_s, 100);
+}
+END_TEST
+
+START_TEST(shared_timeout_is_at_most_a_grace)
+{
+    const struct register_row row = {.serial = 1, .state = NAME_ONLINE, .for_s = 110};
+    const struct register_memo memo = {
+        .observed = {.state = NAME_ONLINE, .reason = NAME_EXPIRED, .for_s = 110},
+        .left_ms = DAY_S * MS_PER_S};
+    station_publisher_merge(&agent.publisher, station_publisher_admit(&agent.publisher, "x", &row),
+                            &(struct station_header){.is_old = true}, &row, &memo);
+    expect_leave_after(120 + 242 + LEAVE_AFTER_S);
+}
+END_TEST
+
 static void add_case(Suite *suite, const char *name, const TTest *test)
 {
     TCase *tests = tcase_create(name);
@@ -816,6 +895,12 @@ int main(void)
     add_case(suite, "R16: confirmed", restored_row_that_the_broker_confirms_is_not_repeated);
     add_case(suite, "R16: new agent",
              new_agent_announces_an_offline_state_after_two_missed_reports);
+    add_case(suite, "R7: shared timeout", shared_timeout_is_at_most_a_grace);
+    add_case(suite, "R18: retained", retained_word_dates_no_return);
+    add_case(suite, "R18: later report", later_report_of_a_connection_dates_no_return);
+    add_case(suite, "R18: first report", first_report_of_a_connection_dates_the_return);
+    add_case(suite, "R18: silence", any_report_dates_the_return_after_two_silent_periods);
+    add_case(suite, "R18: no interruption", any_report_dates_a_return_without_an_interruption);
     add_case(suite, "R20: late report", late_report_and_will_make_no_clone_and_no_leave);
     add_case(suite, "R20: clones", sessions_that_alternate_without_a_will_are_clones);
     add_case(suite, "R3: large table", each_name_of_a_large_table_expires_at_its_time);

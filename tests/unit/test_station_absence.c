@@ -67,6 +67,7 @@ START_TEST(return_has_a_cause_only_if_it_is_certain)
         .row = {.state = NAME_OFFLINE, .seen_ms = wall_ms(0)},
         .observed = {.reason = returns[_i].reason,
                      .began_ns = returns[_i].is_unseen ? 0 : time_at(has_will ? 170 : 0).ns,
+                     .returned_ns = time_at(1000).ns,
                      .follows_report = !returns[_i].has_gap,
                      .ages = returns[_i].ages}};
     station_absence_begin(&entry, time_at(200));
@@ -83,9 +84,11 @@ END_TEST
 
 START_TEST(restart_within_a_second_is_not_blamed_on_the_network)
 {
-    struct register_entry entry = {
-        .row = {.state = NAME_OFFLINE, .seen_ms = wall_ms(0)},
-        .observed = {.reason = NAME_LOST, .began_ns = NS_PER_S, .ages = {5000, 1}}};
+    struct register_entry entry = {.row = {.state = NAME_OFFLINE, .seen_ms = wall_ms(0)},
+                                   .observed = {.reason = NAME_LOST,
+                                                .began_ns = NS_PER_S,
+                                                .returned_ns = 3 * NS_PER_S / 2,
+                                                .ages = {5000, 1}}};
     station_absence_begin(&entry, time_at(0));
     station_absence_end(&entry, (struct register_time){3 * NS_PER_S / 2, wall_ms(0) + 500});
     ck_assert_uint_eq(entry.row.absences[0].absent_s, 1);

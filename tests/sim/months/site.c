@@ -118,6 +118,7 @@ static void step_device(int name)
     device->next_ns = period_ns != 0 ? site.now_ns + period_ns : REGISTER_NEVER;
     struct station_message report = word_of(name, name == SLEEPER ? NAME_ASLEEP : NAME_ONLINE);
     report.is_telemetry = name == PLUG && was_connected;
+    report.is_later = was_connected;
     broker_broadcast((struct packet){name < STATIONS ? REPORT : JOIN, name, .message = report},
                      NULL);
     referee_report(name);
