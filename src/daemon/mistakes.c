@@ -2,6 +2,7 @@
 #include "mistakes.h"
 
 #include "daemon/config/raw_values.h"
+#include "daemon/devices/watch_families.h"
 #include "format/url.h"
 #include "modules.h"
 #include "os/endpoint.h"
@@ -331,6 +332,74 @@ static void review_value(const struct review *review, const struct raw_value *ra
     }
 }
 
+// --- Watches -------------------------------------------------------------------------------------
+
+// Whether the item of the key's list looks like several. A name or a word may have blanks.
+static bool looks_like_list(const char *key, const char *item)
+{
+    const char *separator = strpbrk(item, ",;|");
+    if (strcmp(key, "tag") == 0) {
+        return separator != NULL && strchr(separator, '=') != NULL;
+    }
+    // A word may be a whole JSON object.
+    if (strcmp(key, "names") != 0) {
+        return separator != NULL && item[0] != '{';
+    }
+    const char *star = strstr(item + 1, "* ");
+    return separator != NULL || (star != NULL && strchr(star + 1, '*') != NULL);
+}
+
+static void review_watch_list(const struct review *review, const char *where, const char *key,
+                              const struct watch_list *list)
+{
+    for (const char *const *item = list->items; *item != NULL; item++) {
+        if (looks_like_list(key, *item)) {
+            diagnostics_add(review->warnings, where,
+                            "\"%s\" is one item of the watch's `%s`; write a list with braces and "
+                            "commas, as in { \"first\", \"second\" }",
+                            printable_text(*item).text, key);
+        } else if (strcmp(key, "names") == 0 && strpbrk(*item, "?[^$") != NULL) {
+            diagnostics_add(review->warnings, where,
+                            "\"%s\" in the watch's `names` has signs that match only themselves; "
+                            "write * for any text",
+                            printable_text(*item).text);
+        }
+    }
+}
+
+static void review_watch(const struct review *review, const char *where, const struct watch *watch)
+{
+    review_watch_list(review, where, "names", &watch->names);
+    review_watch_list(review, where, "online", &watch->online);
+    review_watch_list(review, where, "offline", &watch->offline);
+    review_watch_list(review, where, "tag", &watch->tags);
+    if (watch_is_ambiguous(watch)) {
+        diagnostics_add(review->warnings, where,
+                        "only the first + of the watch %s is the name, so a living device can "
+                        "hide a dead one; set name = \"{1}-{2}\", or \"{1}\" to keep the names",
+                        printable_text(watch->topic).text);
+    }
+    if (watch->every_s != 0 && watch->row != NULL && family_reports_only_changes(watch->row)) {
+        diagnostics_add(
+            review->warnings, where,
+            "the family %s publishes a state only when it changes, so `every` lets "
+            "living devices expire; remove `every` and `wills`, since the gateway times "
+            "its battery devices itself",
+            watch->family);
+    }
+}
+
+static void review_watches(const struct review *review, const char *where,
+                           const struct watches *watches)
+{
+    // The filters of a family are adjacent, and have one section.
+    for (int i = 0; i < watches->count; i++) {
+        if (i == 0 || watches->all[i].section != watches->all[i - 1].section) {
+            review_watch(review, where, &watches->all[i]);
+        }
+    }
+}
+
 // --- Combinations --------------------------------------------------------------------------------
 
 static bool group_has(const struct settings *settings, const char *group, const char *name)
@@ -358,6 +427,24 @@ static void review_program(const struct review *review, const char *where,
     }
 }
 
+// Warns if a switch is set to false, and another setting has turned it on.
+static void review_implied(const struct review *review, const struct group_settings *group,
+                           const char *name, bool is_on, const char *reason)
+{
+    const struct raw_values *raw_values = review->settings->raw_values;
+    for (int i = 0; i < raw_values->count && is_on; i++) {
+        const struct raw_value *raw = &raw_values->all[i];
+        if (!is_setting(raw, name) || strcmp(raw->text, "false") != 0) {
+            continue;
+        }
+        if (raw_values_is_effective(raw_values, raw, group->name)) {
+            diagnostics_add(review->warnings, raw->where,
+                            "false has no effect in group %s, because %s; remove one of the two",
+                            group->name, reason);
+        }
+    }
+}
+
 static void review_group(const struct review *review, const struct group_settings *group)
 {
     char where[80];
@@ -369,14 +456,12 @@ static void review_group(const struct review *review, const struct group_setting
     for (int i = 0; i < group->hook_count; i++) {
         review_program(review, where, &group->hooks[i].task);
     }
-    for (int i = 0; i < group->watches.count; i++) {
-        if (watch_is_ambiguous(&group->watches.all[i])) {
-            diagnostics_add(review->warnings, where,
-                            "only the first + of the watch %s is the name, so a living device can "
-                            "hide a dead one; set name = \"{1}-{2}\", or \"{1}\" to keep the names",
-                            printable_text(group->watches.all[i].topic).text);
-        }
-    }
+    review_watches(review, where, &group->watches);
+    review_implied(
+        review, group, "states", group->has_states,
+        "`stations`, `watch`, `summary` and `homeassistant-names` need the state topics");
+    review_implied(review, group, "stations", group->has_stations, "`watch` needs it");
+    review_implied(review, group, "summary", group->has_summary, "`homeassistant-names` needs it");
     actor_config_times(group->config, &times);
     if (starts_with(review->transport, "serf:") && !group->is_strict &&
         times.gap_ns < SERF_GAP_MIN_NS) {

@@ -163,15 +163,47 @@ def watch_takes_prefix_and_names(world):
     """The manual's sections follow a plug below a prefix, and ignore only the battery device's will."""
     world.start_broker()
     agent, tap = start_recipe(world, "home", manual.block("devices-families")), world.tap("none")
-    topics = {"shellies/shellyht-1/online": "true", "relay/online": "true", "House/Bath/tele/fan/LWT": "Online"}
+    topics = {"shellies/shellyht-1/online": "true", "shellyplusht-2/online": "true", "relay/online": "true",
+              "House/Bath/tele/fan/LWT": "Online"}
+    batteries = dict.fromkeys(("shellyht-1", "shellyplusht-2"), "online")
     retain(tap, topics)
-    await_states(world, agent.socket, dict.fromkeys(("shellyht-1", "relay", "fan"), "online"), "home")
+    await_states(world, agent.socket, {**batteries, "relay": "online", "fan": "online"}, "home")
     retain(tap, {topic: "false" if word == "true" else "Offline" for topic, word in topics.items()})
-    await_states(world, agent.socket, {"shellyht-1": "online", "relay": "offline", "fan": "offline"}, "home")
+    await_states(world, agent.socket, {**batteries, "relay": "offline", "fan": "offline"}, "home")
     retain(tap, {"tele/fan/LWT": "Online", "tele/plug/LWT": "dead"})
     world.await_word(agent, "fan is below two prefixes")
     world.await_word(agent, "'dead' on tele/plug/LWT -> it counts neither")
     check("tele/plug/LWT: dead" in ctl(agent, "stations", "--watches").stdout, "the payload is not listed")
+    retain(tap, {"tele/home/cellar/pump/LWT": "Online"})
+    world.await_word(agent, "tele/home/cellar/pump/LWT is deeper than the family tasmota expects")
+
+
+# A group's lines, and a part of their one warning, if they deserve one.
+SLIPS = {
+    'watch { family = shelly  names = "a*, b*" }': "is one item of the watch's `names`",
+    'watch { family = shelly  names = { "a* b*" } }': "is one item of the watch's `names`",
+    'watch { family = auto  names = "pump?" }': "match only themselves",
+    'watch { topic = "a/+"  offline = "down,gone" }': "is one item of the watch's `offline`",
+    'watch { topic = "a/+"  tag = "site=a, rack=b" }': "is one item of the watch's `tag`",
+    'watch { family = zigbee2mqtt  names = "door*"  every = 600  wills = false }': "lets living devices expire",
+    "stations = true  states = false": "states: false has no effect in group g",
+    "summary = true  states = no": "states: false has no effect in group g",
+    "watch { family = wled }  stations = false": "stations: false has no effect in group g",
+    'watch { family = zigbee2mqtt  names = { "* door *", "Hall lamp*" }  tag = "site=Bath, left" }': None,
+    """watch { topic = "a/+"  offline = { "Not connected", '{"a":0,"b":0}' } }""": None,
+    "states = false  stations = false": None,
+}
+
+
+@case(seconds=2)
+def watch_warns_of_lines_without_their_effect(world):
+    """A line that cannot do what its author means gets one warning, and is still accepted."""
+    file = world.dir / "actord.conf"
+    for lines, words in SLIPS.items():
+        file.write_text(f'transport = "mqtt://127.0.0.1:1"\ngroup g {{ {lines} }}\n')
+        done = world.run("--check", "--config", str(file))
+        warnings = [line for line in done.stderr.splitlines() if " warning: " in line]
+        check(done.returncode == 0 and [words in line for line in warnings] == [True] * bool(words), (lines, done))
 
 
 @case(seconds=15, timing=TOLERANT, long_lease=True)

@@ -321,6 +321,7 @@ static void play(const char *story)
 #define REBORN NBIRTH BD_SEQ(1) NBIRTH BD_SEQ(2)
 #define BIRTH "{'topic':'+/b','online':'*'}"
 #define DEATH "{'topic':'+/d','offline':'*'}"
+#define AWS(level, version) "x/" #level "={'sessionIdentifier':'s','versionNumber':" #version "} "
 
 static const struct {
     const char *sections[2], *story;
@@ -364,6 +365,15 @@ static const struct {
     {{"sparkplug-b"}, REBORN NBIRTH BD_SEQ(1) NDEATH BD_SEQ(1) "2", NAME_OFFLINE},
     {{"sparkplug-b"}, REBORN NBIRTH "a " NDEATH BD_SEQ(2) "2", NAME_OFFLINE},
     {{"sparkplug-b"}, REBORN "! " NDATA "5 " NDEATH BD_SEQ(1) "2", NAME_OFFLINE},
+    // AWS numbers a client's connections, and begins again after a long absence.
+    {{BIRTH, DEATH}, AWS(b, 6) AWS(b, 8) AWS(d, 6) "2", NAME_ONLINE},
+    {{BIRTH, DEATH}, AWS(b, 8) AWS(d, 0) "2", NAME_ONLINE},
+    {{BIRTH, DEATH}, AWS(b, 6) AWS(b, 8) AWS(d, 6) AWS(d, 8) "2", NAME_OFFLINE},
+    {{BIRTH, DEATH}, AWS(b, 8) AWS(b, 6) AWS(d, 8) "2", NAME_OFFLINE},
+    {{BIRTH, DEATH}, AWS(b, 8) AWS(b, 0) AWS(d, 0) "2", NAME_OFFLINE},
+    {{BIRTH, DEATH}, AWS(b, 8) "! " AWS(d, 0) "2", NAME_OFFLINE},
+    {{BIRTH, DEATH}, AWS(b, 8) AWS(d, -1) "2", NAME_OFFLINE},
+    {{BIRTH, DEATH}, "x/b={'versionNumber':8} x/d={'versionNumber':6} 2", NAME_OFFLINE},
     // What may be a will neither renews nor revives.
     {{PERIODIC}, "x/t=5 20 x/t=dead 2", NAME_ONLINE},
     {{PERIODIC}, "x/t=5 20 x/t=dead 4", NAME_OFFLINE},
@@ -432,6 +442,39 @@ START_TEST(name_below_two_prefixes_is_reported)
     ck_assert(!reading.has_other_prefix);
     play("a/tele/x/LWT=Online");
     ck_assert(reading.has_other_prefix);
+}
+END_TEST
+
+START_TEST(device_below_its_familys_level_is_reported)
+{
+    add("{'family':'tasmota','every':10}");
+    add("{'family':'tasmota','every':10,'prefix':'a/b'}");
+    static const char *const messages[] = {"tele/x/LWT=Online", "a/b/tele/x/STATE={}",
+                                           "tele/x/1A2B/SENSOR={}", "tele/x/y/LWT=Online",
+                                           "a/b/x/tele/y/STATE={}"};
+    play(messages[_i]);
+    ck_assert_int_eq(reading.is_too_deep, _i >= 3);
+}
+END_TEST
+
+static const struct {
+    const char *section, *message;
+    bool is_later;
+} signs[] = {
+    {"tasmota", "tele/x/LWT=Online", false},
+    {"{'family':'tasmota','every':10}", "tele/x/LWT=Online", false},
+    {"{'family':'tasmota','every':10}", "tele/x/STATE={}", true},
+    {"sparkplug-b", NBIRTH "a", false},
+    {"sparkplug-b", NDATA "a", true},
+    {BIRTH, "x/b=a", false},
+    {"{'topic':'+/t','every':10,'online':'*'}", "x/t=5", true},
+};
+
+START_TEST(reading_is_not_taken_for_the_beginning_of_a_connection)
+{
+    add(signs[_i].section);
+    play(signs[_i].message);
+    ck_assert_int_eq(reading.message.is_later, signs[_i].is_later);
 }
 END_TEST
 
@@ -556,6 +599,9 @@ int main(void)
     tcase_add_test(tests, tags_add_up_and_follow_the_settings);
     tcase_add_test(tests, tags_of_a_report_stay);
     tcase_add_test(tests, name_below_two_prefixes_is_reported);
+    tcase_add_loop_test(tests, device_below_its_familys_level_is_reported, 0, 5);
+    tcase_add_loop_test(tests, reading_is_not_taken_for_the_beginning_of_a_connection, 0,
+                        COUNT(signs));
     tcase_add_test(tests, unread_will_among_readings_is_reported);
     tcase_add_loop_test(tests, word_of_death_among_readings_is_no_evidence, 0, COUNT(doubts));
     tcase_add_test(tests, name_without_a_stored_topic_fills_the_filter);

@@ -56,3 +56,8 @@ const char *family_after_prefix(const struct family_row *row, const char *filter
     // The first level is Zigbee2MQTT's setting `base_topic`.
     return row->words == &zigbee ? strchr(filter, '/') + 1 : filter;
 }
+
+bool family_reports_only_changes(const struct family_row *row)
+{
+    return row->words == &zigbee;
+}

@@ -25,4 +25,8 @@ extern const int family_row_count;
 // Returns the part of the row's filter that follows a `prefix`.
 const char *family_after_prefix(const struct family_row *row, const char *filter);
 
+// Whether the row's topic gets a message only when the device's state changes, however it is
+// powered.
+bool family_reports_only_changes(const struct family_row *row);
+
 #endif

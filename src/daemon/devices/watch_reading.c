@@ -117,6 +117,22 @@ static bool is_telemetry(const struct watched *w, struct origin origin)
     return w->is_retained && is_on_other_topic(w, origin) && !is_of_other_family(w, origin);
 }
 
+// Whether a device sends this sign of life when it connects, as opposed to a reading.
+static bool announces_connection(const struct watched *w)
+{
+    if (w->word == NAME_UNKNOWN) {
+        return false;
+    }
+    if (watch_fixed_word(w->watch) != NAME_ONLINE) {
+        return true;
+    }
+    // Any payload counts here, so only the topic tells the two apart.
+    if (w->watch->row != NULL) {
+        return w->watch->row->words->has_bd_seq;
+    }
+    return watch_has_state_topic(w->watch);
+}
+
 static struct station_message message_of(const struct watched *w, struct origin origin)
 {
     struct station_message message = {
@@ -129,6 +145,7 @@ static struct station_message message_of(const struct watched *w, struct origin 
         const bool is_asleep = w->word == NAME_ASLEEP && w->watch->every_s == 0;
         message.state = is_asleep ? NAME_ASLEEP : NAME_ONLINE;
         message.is_telemetry = is_telemetry(w, origin);
+        message.is_later = !announces_connection(w);
     }
     return message;
 }
@@ -146,7 +163,30 @@ static bool expects_word(const struct watched *w)
     return watch_has_state_topic(w->watch);
 }
 
-// --- Sparkplug's births -------------------------------------------------------------------------
+static int count_levels(const char *topic)
+{
+    int count = 1;
+    for (; *topic != '\0'; topic++) {
+        count += *topic == '/';
+    }
+    return count;
+}
+
+// The # of a family's filter stands for one level in a device's own topics. Those of the sensors
+// behind a gateway may have more.
+static bool is_too_deep(const struct watched *w)
+{
+    const char *last = strrchr(w->topic, '/');
+    if (w->watch->row == NULL || last == NULL) {
+        return false;
+    }
+    if (strcmp(last, "/LWT") != 0 && strcmp(last, "/STATE") != 0) {
+        return false;
+    }
+    return count_levels(w->topic) > count_levels(w->watch->topic);
+}
+
+// --- Numbered connections ------------------------------------------------------------------------
 
 static bool has_bd_seq(const struct watched *w)
 {
@@ -163,14 +203,55 @@ static uint32_t birth_of(const struct watched *w)
     return (uint32_t)(bd_seq % UINT32_MAX) + 1;
 }
 
+// Returns the `versionNumber` of a lifecycle event of AWS IoT Core, counted from 1, or else 0.
+static uint32_t version_of(const struct watched *w)
+{
+    static const char key[] = "\"versionNumber\"";
+    if (w->payload == NULL || w->is_retained || !is_word(w->word)) {
+        return 0;
+    }
+    if (memmem(w->payload, w->len, key, strlen(key)) == NULL) {
+        return 0;
+    }
+    // The session tells such an event from a message with the version of some firmware.
+    json_t *event = json_loadb(w->payload, w->len, 0, NULL);
+    const char *session;
+    json_int_t version;
+    const int error =
+        json_unpack(event, "{sI ss}", "versionNumber", &version, "sessionIdentifier", &session);
+    json_decref(event);
+    return error == 0 && version >= 0 && version < UINT32_MAX ? (uint32_t)version + 1 : 0;
+}
+
+// These numbers grow with each connection, so the earlier one need not have been heard.
+static void pair_versions(const struct watched *w, struct watch_reading *reading)
+{
+    // During an interruption of this agent, the numbers may have begun again.
+    if (w->entry != NULL && !w->entry->observed.is_present) {
+        reading->birth = 0;
+    }
+    const uint32_t version = version_of(w);
+    if (version == 0) {
+        return;
+    }
+    if (w->word == NAME_OFFLINE) {
+        reading->is_ignored |= version < reading->birth;
+    } else {
+        reading->birth = version;
+    }
+}
+
 // A broker may send the will of a node's former connection after the birth of the next. Any other
-// number counts, since nodes restart theirs, and births can be missed.
+// bdSeq counts, since nodes restart theirs, and births can be missed.
 static void pair_births(const struct watched *w, struct watch_reading *reading)
 {
     if (w->entry != NULL) {
         reading->birth = w->entry->station.birth;
         // During an interruption of this agent, the node may have been born with the old number.
         reading->old_birth = w->entry->observed.is_present ? w->entry->station.old_birth : 0;
+    }
+    if (w->watch->row == NULL) {
+        pair_versions(w, reading);
     }
     if (!has_bd_seq(w)) {
         return;
@@ -329,6 +410,7 @@ void watch_read(const struct watched *w, struct watch_reading *reading)
 {
     read_message(w, reading);
     pair_births(w, reading);
+    reading->is_too_deep = is_too_deep(w);
 }
 
 void watch_remember(const struct watched *w, const struct watch_reading *reading,

@@ -24,6 +24,7 @@ struct watch_reading {
     bool may_be_will;         // such a payload is no sign of life either
     const char *other_family; // that has the name too, or NULL
     bool has_other_prefix;    // a watch of the same family has given the name too
+    bool is_too_deep;         // the device's name is in a later level than the family expects
     // The name's details, with the watch's tags and the `topic` of its last word. "": no change.
     char details[REPORT_MAX_BYTES + 1];
     bool lacks_room;           // for those

@@ -19,7 +19,7 @@ struct watch_driver {
     bool has_judged_emptiness, has_judged_idleness;
     bool was_overrun;  // words may have been dropped, and were not asked for yet
     bool has_recalled; // a retained word that its wildcard did not get
-    struct log_failure families, recall_refusal;
+    struct log_failure families, depth, recall_refusal;
     struct watch_recall recall;
     struct watch_tally tallies[];
 };
@@ -51,9 +51,10 @@ static bool has_timed_source(const struct group_register *self, const struct reg
     return source == self->reports_source;
 }
 
-static void warn(struct group_register *self, const struct watch *watch, struct watch_tally *tally,
-                 const char *name, const struct watch_reading *reading)
+static void warn(struct group_register *self, const struct watched *watched,
+                 struct watch_tally *tally, const char *name, const struct watch_reading *reading)
 {
+    const struct watch *watch = watched->watch;
     const char *group = self->group->settings->name;
     if (reading->may_be_will && !watch->ignores_wills) {
         log_failure_warn(&tally->log,
@@ -82,6 +83,14 @@ static void warn(struct group_register *self, const struct watch *watch, struct 
                          "device can hide a dead one (rename one, or give it a watch with `topic` "
                          "and `name`)",
                          group, name, watch->family);
+    }
+    if (reading->is_too_deep) {
+        log_failure_warn(
+            &self->watching->depth,
+            "group %s: the topic %s is deeper than the family %s expects -> all "
+            "devices there become the one name %s, so a living one can hide a dead one "
+            "(add a watch whose `topic` has the + at the device's level)",
+            group, printable_text(watched->topic).text, watch->family, name);
     }
     if (reading->lacks_room) {
         log_failure_warn(&self->details,
@@ -139,7 +148,7 @@ const char *watch_driver_message(struct group_register *self,
     if (!has_name) {
         return reading.is_ignored ? NULL : BAD_STATION_NAME;
     }
-    warn(self, watch, tally, name, &reading);
+    warn(self, &watched, tally, name, &reading);
     if (reading.is_ignored) {
         return NULL;
     }
