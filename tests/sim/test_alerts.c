@@ -318,21 +318,6 @@ START_TEST(wait_interval_and_repeat_are_kept)
 }
 END_TEST
 
-START_TEST(blindness_is_reported_once)
-{
-    open_world((uint64_t)_i, 2);
-    world.agents[0].has_stations = world.agents[1].has_stations = false;
-    run_for(QUIET);
-    world.agents[0].cut = world.agents[1].cut = world.now + QUIET;
-    run_for(2 * WAIT);
-    expect(world.messages == 1, "a short outage is no message");
-    run_for(2 * INTERVAL);
-    expect(world.messages == 2 && world.last.is_blind, "only the holder says that it is blind");
-    run_for(QUIET);
-    expect(world.messages == 3 && is_true(), "an ordinary message follows");
-}
-END_TEST
-
 // --- News ----------------------------------------------------------------------------------------
 
 static void be_away(unsigned names, int seconds, int then)
@@ -546,7 +531,6 @@ int main(void)
     tcase_add_loop_test(add_case(suite, "AL6: budget"), alarms_spend_a_budget, 0, 4);
     tcase_add_test(add_case(suite, "AL6: chain"), good_news_outlasts_a_chain_of_short_absences);
     tcase_add_test(add_case(suite, "AL6: good news"), good_news_waits);
-    tcase_add_loop_test(add_case(suite, "AL7: blind"), blindness_is_reported_once, 0, 4);
     tcase_add_test(add_case(suite, "AL8: gathering"), leaves_gather_into_one_alarm);
     tcase_add_test(add_case(suite, "AL9: good news"), good_news_waits);
     tcase_add_loop_test(add_case(suite, "AL9: was away"), past_absence_is_told, 0, 1);

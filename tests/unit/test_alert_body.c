@@ -78,7 +78,7 @@ static void report(const char *name, int ago_s)
     const int64_t since_ns = times.now_ns - ago_s * NS_PER_S;
     alert_name_init(record, name);
     alert_name_note(record, &times, ALERT_MISSING, since_ns);
-    follower.reader.told[record - records.records] = true;
+    follower.reader.told[record - records.records] = ALERT_LISTED;
 }
 
 // Gives the row an absence that has ended now.
@@ -94,7 +94,8 @@ static void set_absence(uint32_t number, int seconds, enum absence_cause cause)
 
 static void survey(void)
 {
-    alert_names_survey(&records, &(struct alert_survey){.times = &times,
+    alert_names_survey(&records, &(struct alert_survey){.self = "a",
+                                                        .times = &times,
                                                         .now_ms = NOW_MS,
                                                         .covered_ns = follower.reader.covered_ns,
                                                         .is_caught_up = true});
@@ -153,8 +154,7 @@ START_TEST(site_is_named_only_if_nobody_is_left_there)
     add(2, "p", NAME_OFFLINE, south);
     add(1, "p", NAME_OFFLINE, north);
     report("p1", 5);
-    ck_assert_str_eq(text(),
-                     "g: 5 of 6 are missing. New: all 4 with site=south, p5. Still missing: p1.");
+    ck_assert_str_eq(text(), "g: 5 of 6 are missing. New: all 4 with site=south, p5.");
     add(1, "p", NAME_ASLEEP, south);
     ck_assert_str_eq(text(), "g: 5 of 7 are missing. New: p5, p4, p3, p2. Still missing: p1.");
 }
@@ -213,10 +213,9 @@ START_TEST(each_absence_has_its_own_length)
     set_absence(0, 241, ABSENCE_NETWORK);
     ck_assert_str_eq(text(), "g: all 2 are there. Back: p0. Was away: p0 for 4 min (network).");
     change_after(10, 0, NAME_OFFLINE);
-    ck_assert_str_eq(text(), "g: 1 of 2 is missing. Keeps leaving: p0. Still missing: p0.");
+    ck_assert_str_eq(text(), "g: 1 of 2 is missing. Keeps leaving: p0.");
     change_after(360, 0, NAME_OFFLINE);
-    ck_assert_str_eq(text(), "g: 1 of 2 is missing. Keeps leaving: p0 (now missing for 6 min). "
-                             "Still missing: p0.");
+    ck_assert_str_eq(text(), "g: 1 of 2 is missing. Keeps leaving: p0 (now missing for 6 min).");
 }
 END_TEST
 
@@ -235,7 +234,7 @@ START_TEST(muted_names_stay_in_sight)
                      "g: nobody is missing. 1 muted name is offline. Muted without an end: p1.");
     views[1].is_muted = views[1].is_excused = false;
     views[1].is_missing = true;
-    ck_assert_str_eq(text(), "g: 1 of 2 is missing. No longer muted: p1. Still missing: p1.");
+    ck_assert_str_eq(text(), "g: 1 of 2 is missing. No longer muted: p1.");
 }
 END_TEST
 
@@ -248,8 +247,79 @@ START_TEST(agent_names_the_limits_of_its_view)
                      "g: 1 of 2 is missing. a sees nobody, and may be cut off itself. New: p1.");
     request.blindness = "no link";
     ck_assert_str_eq(text(), "g: a cannot tell who is missing: no link.");
+    request.has_broker = true;
+    request.server = alert_server("mqtts://user@b.example:8883/path?token=secret");
+    request.failure = alert_phrase("cannot connect: the user \"u\" is refused");
+    ck_assert_str_eq(text(), "g: a cannot tell who is missing: no link. Broker b.example:8883: "
+                             "cannot connect, the user 'u' is refused.");
+    ck_assert_str_eq(alert_server("mqtt://[::1]:1883").text, "[::1]:1883");
     ck_assert(json_is_true(json_object_get(body, "blind")));
     ck_assert_uint_eq(size_of("gone"), 0);
+}
+END_TEST
+
+START_TEST(still_missing_site_is_named)
+{
+    add(1, "p", NAME_ONLINE, north);
+    add(3, "p", NAME_OFFLINE, south);
+    add(1, "p", NAME_OFFLINE, NULL);
+    for (uint32_t i = 1; i < count; i++) {
+        report(names[i], 900);
+    }
+    ck_assert_str_eq(text(), "g: 4 of 5 are missing. Still missing: all 3 with site=south, p4.");
+    request.test = "";
+    ck_assert_str_eq(
+        text(), "Test from a. g: 4 of 5 are missing. Still missing: all 3 with site=south, p4.");
+    request.test = NULL;
+    add(1, "p", NAME_OFFLINE, south);
+    ck_assert_str_eq(text(),
+                     "g: 5 of 6 are missing. New: p5. Still missing: 3 with site=south, p4.");
+}
+END_TEST
+
+START_TEST(site_that_was_away_is_named)
+{
+    add(1, "p", NAME_ONLINE, north);
+    add(4, "p", NAME_ONLINE, south);
+    survey();
+    for (uint32_t i = 1; i < count; i++) {
+        change_after(i == 4 ? 60 : 0, i, NAME_OFFLINE);
+    }
+    for (uint32_t i = 1; i < count; i++) {
+        change_after(0, i, NAME_ONLINE);
+    }
+    ck_assert_str_eq(text(), "g: all 5 are there. Was away: 3 with site=south for 60 s.");
+}
+END_TEST
+
+START_TEST(name_with_a_pending_leave_is_not_back)
+{
+    add(2, "p", NAME_ONLINE, NULL);
+    report("p0", 900);
+    entries[0].observed.reason = NAME_LOST;
+    ck_assert_str_eq(text(), "g: nobody is missing.");
+    ck_assert_uint_eq(size_of("back"), 0);
+}
+END_TEST
+
+START_TEST(name_in_its_grace_is_unheard)
+{
+    add(3, "p", NAME_ONLINE, NULL);
+    add(1, "p", NAME_ASLEEP, NULL);
+    for (uint32_t i = 1; i < count; i++) {
+        entries[i].observed.graces = 1;
+        entries[i].observed.for_s = entries[i].row.for_s = i == 1 ? 0 : 100;
+        entries[i].row.seen_ms = NOW_MS - 99 * MS_PER_S;
+    }
+    ck_assert_str_eq(text(), "g: 1 of 4 has not been heard yet.");
+    entries[3].row.seen_ms -= MS_PER_S;
+    views[0].is_station = false;
+    entries[0].member.is_missed = true;
+    ck_assert_str_eq(text(), "g: 3 of 4 have not been heard yet.");
+    ck_assert_int_eq(json_integer_value(json_object_get(body, "unheard")), 3);
+    ck_assert_int_eq(json_integer_value(json_object_get(body, "missing")), 0);
+    change_after(0, 2, NAME_OFFLINE);
+    ck_assert_str_eq(text(), "g: 1 of 4 is missing. New: p2.");
 }
 END_TEST
 
@@ -306,6 +376,10 @@ int main(void)
     tcase_add_test(tests, each_absence_has_its_own_length);
     tcase_add_test(tests, muted_names_stay_in_sight);
     tcase_add_test(tests, agent_names_the_limits_of_its_view);
+    tcase_add_test(tests, still_missing_site_is_named);
+    tcase_add_test(tests, site_that_was_away_is_named);
+    tcase_add_test(tests, name_with_a_pending_leave_is_not_back);
+    tcase_add_test(tests, name_in_its_grace_is_unheard);
     tcase_add_test(tests, lists_and_text_are_bounded);
     tcase_add_test(tests, names_and_tags_add_no_markup);
     tcase_add_test(tests, letters_outside_ascii_are_letters);

@@ -9,12 +9,11 @@
 enum { NEW_BYTES = 900, BACK_BYTES = 1250, AWAY_BYTES = 1450, UNSTABLE_BYTES = 1550 };
 enum { FORGOTTEN_BYTES = 1700, MUTED_BYTES = 1750, STILL_BYTES = 1800 };
 
-enum { ITEMS_UNSTABLE = ALERT_ITEM_KEEPS_LEAVING | ALERT_ITEM_STAYS_AWAY };
-
 struct survey {
     const struct alert_request *request;
-    uint32_t total, excused, away, unstable;
-    struct ranking missing, gone, still, back, forgotten, ended, unmuted, muted;
+    uint32_t total, excused, away, unstable, unmuted, still;
+    uint32_t wavering; // of the names that the receiver misses
+    struct ranking missing, gone, back, forgotten, ended, muted;
     struct alert_text text;
 };
 
@@ -29,22 +28,19 @@ static json_t *names_of(const struct ranking *ranking)
     return names;
 }
 
-// The changes belong to the ordinary message that follows a test or a blind one.
-static bool shows_changes(const struct alert_request *request)
-{
-    return request->blindness == NULL && request->test == NULL;
-}
-
 static void survey_name(struct survey *survey, const struct name_view *view, unsigned items)
 {
     survey->total += !name_has_ended(view);
     survey->excused += view->is_excused;
     survey->away += (items & ALERT_ITEM_WAS_AWAY) != 0;
-    survey->unstable += (items & ITEMS_UNSTABLE) != 0;
+    survey->unstable += (items & ALERT_ITEMS_UNSTABLE) != 0;
+    survey->unmuted += (items & ALERT_ITEM_UNMUTED) != 0;
+    survey->still += (items & ALERT_ITEM_STILL) != 0;
     if (view->is_missing) {
-        const bool is_new = (items & ALERT_ITEM_NEW) != 0;
         ranking_add(&survey->missing, view->name, view->since_ms);
-        ranking_add(is_new ? &survey->gone : &survey->still, view->name, view->since_ms);
+    }
+    if ((items & ALERT_ITEM_NEW) != 0) {
+        ranking_add(&survey->gone, view->name, view->since_ms);
     }
     if ((items & ALERT_ITEM_BACK) != 0) {
         ranking_add(&survey->back, view->name, view->since_ms);
@@ -52,31 +48,33 @@ static void survey_name(struct survey *survey, const struct name_view *view, uns
     if ((items & ALERT_ITEM_ENDED) != 0) {
         ranking_add(&survey->ended, view->name, view->since_ms);
     }
-    if ((items & ALERT_ITEM_UNMUTED) != 0) {
-        ranking_add(&survey->unmuted, view->name, view->since_ms);
-    }
 }
 
 static void survey_register(struct survey *survey)
 {
     const struct alert_request *request = survey->request;
     const int64_t reminder_ns = alert_reminder_ns(request->names->muted_ns, request->times->now_ns);
-    const bool names_mutes = shows_changes(request) && reminder_ns > request->reader->covered_ns;
+    const bool names_mutes =
+        alert_shows_changes(request) && reminder_ns > request->reader->covered_ns;
     struct name_view view;
     for (struct name_cursor at = {0}; register_walk(request->group, &at, &view);) {
-        survey_name(survey, &view, shows_changes(request) ? alert_items_of(request, &view) : 0);
+        survey_name(survey, &view, alert_items_of(request, &view));
         if (names_mutes && view.is_muted && view.muted_until_ms == 0) {
             ranking_add(&survey->muted, view.name, -view.muted_since_ms);
         }
     }
 }
 
-static void survey_forgotten(struct survey *survey)
+static void survey_told(struct survey *survey)
 {
     const struct alert_request *request = survey->request;
     for (uint32_t i = 0; i < request->names->count; i++) {
         const struct alert_name *name = &request->names->records[i];
-        if (name->status == ALERT_FORGOTTEN && request->reader->told[i]) {
+        if (request->reader->told[i] == ALERT_UNTOLD) {
+            continue;
+        }
+        survey->wavering += name->status == ALERT_WAVERING;
+        if (name->status == ALERT_FORGOTTEN) {
             ranking_add(&survey->forgotten, name->text, name->spells[0].began_ns);
         }
     }
@@ -88,13 +86,16 @@ static void write_headline(struct survey *survey)
 {
     const struct alert_request *request = survey->request;
     const struct alert_word node = alert_word(request->node);
-    const uint32_t missing = survey->missing.count;
+    const uint32_t missing = survey->missing.count, unheard = request->names->missing.unheard;
     struct alert_text *text = &survey->text;
-    // A name that was dropped, or that is muted and offline, is not there either.
-    const bool are_all_there = survey->forgotten.count == 0 && survey->excused == 0;
+    // A name that was dropped, that is muted and offline, or that is not back, is not there either.
+    const bool are_all_there = survey->forgotten.count + survey->excused + survey->wavering == 0;
     if (missing > 0) {
         alert_text_add(text, "%" PRIu32 " of %" PRIu32 " %s missing.", missing, survey->total,
                        missing == 1 ? "is" : "are");
+    } else if (alert_set_is_provisional(&request->names->missing)) {
+        alert_text_add(text, "%" PRIu32 " of %" PRIu32 " %s not been heard yet.", unheard,
+                       survey->total, unheard == 1 ? "has" : "have");
     } else if (survey->total > 1 && are_all_there) {
         alert_text_add(text, "all %" PRIu32 " are there.", survey->total);
     } else {
@@ -119,20 +120,37 @@ static struct alert_list list(struct survey *survey, const char *heading, size_t
 
 static void write_lists(struct survey *survey)
 {
-    const struct alert_request *request = survey->request;
-    alert_write_changes(list(survey, "New", NEW_BYTES), request, ALERT_ITEM_NEW,
+    struct alert_changes changes = {.request = survey->request};
+    alert_write_changes(list(survey, "New", NEW_BYTES), &changes, ALERT_ITEM_NEW,
                         survey->gone.count);
-    alert_write_changes(list(survey, "Back", BACK_BYTES), request, ALERT_ITEM_BACK,
+    alert_write_changes(list(survey, "Back", BACK_BYTES), &changes, ALERT_ITEM_BACK,
                         survey->back.count);
-    alert_write_changes(list(survey, "Was away", AWAY_BYTES), request, ALERT_ITEM_WAS_AWAY,
+    alert_write_changes(list(survey, "Was away", AWAY_BYTES), &changes, ALERT_ITEM_WAS_AWAY,
                         survey->away);
-    alert_write_changes(list(survey, "Keeps leaving", UNSTABLE_BYTES), request, ITEMS_UNSTABLE,
-                        survey->unstable);
+    alert_write_changes(list(survey, "Keeps leaving", UNSTABLE_BYTES), &changes,
+                        ALERT_ITEMS_UNSTABLE, survey->unstable);
     alert_write_names(list(survey, "Forgotten", FORGOTTEN_BYTES), &survey->forgotten);
     alert_write_names(list(survey, "No longer expected", FORGOTTEN_BYTES), &survey->ended);
-    alert_write_names(list(survey, "No longer muted", MUTED_BYTES), &survey->unmuted);
+    alert_write_changes(list(survey, "No longer muted", MUTED_BYTES), &changes, ALERT_ITEM_UNMUTED,
+                        survey->unmuted);
     alert_write_names(list(survey, "Muted without an end", MUTED_BYTES), &survey->muted);
-    alert_write_names(list(survey, "Still missing", STILL_BYTES), &survey->still);
+    const struct alert_list still = list(survey, "Still missing", STILL_BYTES);
+    if (survey->request->names->is_current) {
+        alert_write_changes(still, &changes, ALERT_ITEM_STILL, survey->still);
+    } else {
+        alert_write_names(still, &survey->missing); // a test, before the agent has caught up
+    }
+}
+
+static void write_blindness(struct alert_text *text, const struct alert_request *request)
+{
+    alert_text_add(text, "%s cannot tell who is missing: %s.", alert_word(request->node).text,
+                   request->blindness);
+    if (request->server.text[0] != '\0') {
+        alert_text_add(text, " %s %s%s%s.", request->has_broker ? "Broker" : "Transport",
+                       request->server.text, request->failure.text[0] != '\0' ? ": " : "",
+                       request->failure.text);
+    }
 }
 
 static void write_text(struct survey *survey)
@@ -146,7 +164,7 @@ static void write_text(struct survey *survey)
     }
     alert_text_add(text, "%s: ", alert_word(request->group_name).text);
     if (request->blindness != NULL) {
-        alert_text_add(text, "%s cannot tell who is missing: %s.", node.text, request->blindness);
+        write_blindness(text, request);
     } else {
         write_headline(survey);
         write_lists(survey);
@@ -157,8 +175,8 @@ json_t *alert_body(const struct alert_request *request)
 {
     struct survey survey = {.request = request};
     survey_register(&survey);
-    if (shows_changes(request)) {
-        survey_forgotten(&survey);
+    if (alert_shows_changes(request)) {
+        survey_told(&survey);
     }
     write_text(&survey);
     json_t *body = json_pack("{ss si si si so so so}", "text", survey.text.bytes, "missing",
@@ -167,6 +185,8 @@ json_t *alert_body(const struct alert_request *request)
                              names_of(&survey.gone), "back", names_of(&survey.back));
     if (request->blindness != NULL) {
         json_object_set_new(body, "blind", json_true());
+    } else if (request->names->missing.unheard > 0) {
+        json_object_set_new(body, "unheard", json_integer(request->names->missing.unheard));
     }
     if (request->test != NULL) {
         json_object_set_new(body, "test", json_true());

@@ -4,6 +4,7 @@
 #define DAEMON_ALERTS_ALERT_BODY_H
 
 #include "alert_names.h"
+#include "alert_text.h"
 
 #include <jansson.h>
 
@@ -13,11 +14,18 @@ struct alert_request {
     const struct alert_names *names; // surveyed since the register's last change
     const struct alert_reader *reader;
     const struct alert_times *times;
-    const char *blindness; // why this agent cannot hear, or NULL
-    const char *test;      // the operator's text, which may be empty; NULL: no test
+    const char *blindness;             // why this agent cannot hear, or NULL
+    struct alert_word server, failure; // which it cannot hear, and the error; both may be empty
+    const char *test;                  // the operator's text, which may be empty; NULL: no test
     bool has_broker;
     bool lacks_stations; // the last message came from an agent that follows them
 };
+
+// The changes belong to the ordinary message that follows a test or a blind one.
+static inline bool alert_shows_changes(const struct alert_request *request)
+{
+    return request->blindness == NULL && request->test == NULL;
+}
 
 // Returns a new object with `text`, the counts and the lists, or NULL if out of memory.
 json_t *alert_body(const struct alert_request *request);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "alert_changes.h"
 
-#include "daemon/base/shared_traits.h"
 #include "presence/station_absence.h"
 #include "util/time_units.h"
 
@@ -9,7 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { SHARED_SHOWN = 10, DESCRIBED_MAX = 5, UNKNOWN_LENGTH = -1 };
+enum { DESCRIBED_MAX = 5, UNKNOWN_LENGTH = -1 };
 
 // For how long a name was away, and why. For several names, a range and a common cause.
 struct account {
@@ -20,6 +19,7 @@ struct account {
 
 struct sentence {
     const struct alert_request *request;
+    const struct alert_changes *changes;
     unsigned items;
     struct trait_census census; // `link` counts the names with the trait that are not meant
     struct ranking shared, others;
@@ -71,6 +71,22 @@ void alert_write_names(struct alert_list list, const struct ranking *names)
 
 // --- One name ------------------------------------------------------------------------------------
 
+static unsigned items_at(const struct alert_request *request, uint32_t index)
+{
+    const struct alert_name *records = request->names->records;
+    unsigned items = 0;
+    if (alert_shows_changes(request)) {
+        items = alert_items(request->reader, records, index, request->times);
+    }
+    if (records[index].status != ALERT_MISSING && records[index].status != ALERT_STOPPED) {
+        return items;
+    }
+    if ((items & (ALERT_ITEM_NEW | ALERT_ITEM_UNMUTED | ALERT_ITEMS_UNSTABLE)) != 0) {
+        return items;
+    }
+    return items | ALERT_ITEM_STILL;
+}
+
 unsigned alert_items_of(const struct alert_request *request, const struct name_view *view)
 {
     const struct alert_names *names = request->names;
@@ -78,8 +94,7 @@ unsigned alert_items_of(const struct alert_request *request, const struct name_v
     if (name == NULL) {
         return 0;
     }
-    return alert_items(request->reader, names->records, (uint32_t)(name - names->records),
-                       request->times);
+    return items_at(request, (uint32_t)(name - names->records));
 }
 
 // Returns the spell that the sentence is about, or NULL if it gives no length.
@@ -170,9 +185,43 @@ static struct alert_text describe_name(const struct sentence *sentence, const ch
 
 // --- What the names share ------------------------------------------------------------------------
 
+// Whether the sentence omits the name, because "New" has given it by a trait.
+static bool is_given(const struct sentence *sentence, const struct name_view *view)
+{
+    const struct alert_changes *changes = sentence->changes;
+    if (sentence->items != ALERT_ITEM_STILL || changes->given_count == 0) {
+        return false;
+    }
+    struct traits traits;
+    traits.rest = view->details;
+    while (traits_next(&traits)) {
+        for (uint32_t i = 0; i < changes->given_count; i++) {
+            if (strcmp(traits.text, changes->given[i]) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static bool is_meant(const struct sentence *sentence, const struct name_view *view)
 {
-    return (alert_items_of(sentence->request, view) & sentence->items) != 0;
+    if ((alert_items_of(sentence->request, view) & sentence->items) == 0) {
+        return false;
+    }
+    return !is_given(sentence, view);
+}
+
+// Whether a name that the sentence is not about has returned too. The wills of a site spread, so
+// some of its names may be back, some were away, and some were missing too briefly for either.
+static bool has_returned_too(const struct sentence *sentence, const struct name_view *view)
+{
+    const struct alert_request *request = sentence->request;
+    if (sentence->items != ALERT_ITEM_BACK && sentence->items != ALERT_ITEM_WAS_AWAY) {
+        return false;
+    }
+    const struct alert_name *name = alert_names_find(request->names, view);
+    return name != NULL && name->spells[0].ended_ns > request->reader->covered_ns;
 }
 
 // Yields the names that are meant, without a walk of the whole register. Start with `*index` at 0.
@@ -183,9 +232,10 @@ static const struct alert_name *next_meant(const struct sentence *sentence, uint
     const struct alert_name *records = request->names->records;
     while (*index < request->names->count) {
         const uint32_t at = (*index)++;
-        const unsigned items = alert_items(request->reader, records, at, request->times);
-        if ((items & sentence->items) != 0 &&
-            register_look_up(request->group, records[at].text, view)) {
+        if ((items_at(request, at) & sentence->items) == 0) {
+            continue;
+        }
+        if (register_look_up(request->group, records[at].text, view) && !is_given(sentence, view)) {
             return &records[at];
         }
     }
@@ -230,6 +280,8 @@ static void count_others(struct sentence *sentence, uint32_t candidates)
                 count->missing++;
             } else if (view.state == NAME_OFFLINE) {
                 count->link += !name_has_ended(&view);
+            } else if (has_returned_too(sentence, &view)) {
+                count->link++;
             } else {
                 count->present++;
                 candidates--;
@@ -293,13 +345,13 @@ static struct alert_text describe_trait(const struct sentence *sentence, uint32_
     return item;
 }
 
-void alert_write_changes(struct alert_list list, const struct alert_request *request,
-                         unsigned items, uint32_t count)
+void alert_write_changes(struct alert_list list, struct alert_changes *changes, unsigned items,
+                         uint32_t count)
 {
     if (count == 0) {
         return;
     }
-    struct sentence sentence = {.request = request, .items = items};
+    struct sentence sentence = {.request = changes->request, .changes = changes, .items = items};
     if (trait_is_shared(&(struct trait_count){.fresh = count})) {
         rank_shared(&sentence);
     }
@@ -311,8 +363,13 @@ void alert_write_changes(struct alert_list list, const struct alert_request *req
     if (list.shown < shared) {
         distribute(&sentence, list.shown); // the names of the traits that did not fit
     }
+    for (uint32_t i = 0; i < list.shown && items == ALERT_ITEM_NEW; i++) {
+        snprintf(changes->given[changes->given_count++], TRAIT_BYTES, "%s",
+                 sentence.shared.items[i].name);
+    }
     const struct ranking *others = &sentence.others;
-    const uint32_t most = items == ALERT_ITEM_NEW ? RANKED_MAX : DESCRIBED_MAX;
+    const bool are_bare = (items & (ALERT_ITEM_NEW | ALERT_ITEM_UNMUTED | ALERT_ITEM_STILL)) != 0;
+    const uint32_t most = are_bare ? RANKED_MAX : DESCRIBED_MAX;
     uint32_t i = 0;
     while (i < MIN(others->count, most) &&
            alert_list_add(&list, describe_name(&sentence, others->items[i].name).bytes)) {

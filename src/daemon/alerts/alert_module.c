@@ -81,6 +81,7 @@ static void survey(struct group_alerts *alerts, const struct alert_times *times)
 {
     const bool was_incomplete = alerts->names.is_incomplete;
     struct alert_survey request = {.group = alerts->group,
+                                   .self = actor_link_name(alerts->group->agent->link),
                                    .times = times,
                                    .now_ms = clock_realtime_ms(),
                                    .covered_ns = times->now_ns,
@@ -90,8 +91,8 @@ static void survey(struct group_alerts *alerts, const struct alert_times *times)
         to->has_news = false;
     }
     alerts->revision = register_revision(alerts->group);
-    alerts->review_ns = ALERT_NEVER;
     alert_names_survey(&alerts->names, &request);
+    alerts->review_ns = alerts->names.review_ns;
     if (alerts->names.is_incomplete && !was_incomplete) {
         log_printf(ACTOR_LOG_WARNING, "group %s: out of memory; alerts may be late or lack names",
                    alerts->group->settings->name);
@@ -124,22 +125,45 @@ static void update_news(struct receiver *to, const struct alert_times *times)
     alerts->review_ns = MIN(alerts->review_ns, to->news.review_ns);
 }
 
+static void note_transport(void *context, const struct actor_transport_state *state)
+{
+    struct alert_request *request = context;
+    if (request->server.text[0] == '\0') {
+        request->server = alert_server(state->url);
+        request->failure = alert_phrase(state->is_up ? "" : state->reason);
+    }
+}
+
+// A link is down only if all its transports are. Otherwise the stations' broker is at fault.
+static void describe_blindness(struct alert_request *request, const struct agent *agent)
+{
+    const struct actor_link *link = agent->link;
+    if (actor_link_is_up(link)) {
+        link = events_link_of(agent->events_link, agent);
+    }
+    request->has_broker = events_link_brokers(link).exists;
+    actor_link_transports(link, note_transport, request);
+}
+
 // Returns NULL if out of memory. A retry with the same news has the same `id`.
 static char *compose(const struct receiver *to, const struct alert_times *times, const char *test)
 {
     const struct agent_group *group = to->alerts->group;
     const struct alert_set *missing = &to->alerts->names.missing;
-    const struct alert_request request = {
-        .group = group,
-        .group_name = group->settings->name,
-        .node = actor_link_name(group->agent->link),
-        .names = &to->alerts->names,
-        .reader = &to->follower.reader,
-        .times = times,
-        .blindness = register_blindness(group),
-        .test = test,
-        .has_broker = events_link_brokers(group->agent->link).exists,
-        .lacks_stations = to->sender.last.set.has_stations && !missing->has_stations};
+    struct alert_request request = {.group = group,
+                                    .group_name = group->settings->name,
+                                    .node = actor_link_name(group->agent->link),
+                                    .names = &to->alerts->names,
+                                    .reader = &to->follower.reader,
+                                    .times = times,
+                                    .blindness = register_blindness(group),
+                                    .test = test,
+                                    .has_broker = events_link_brokers(group->agent->link).exists,
+                                    .lacks_stations =
+                                        to->sender.last.set.has_stations && !missing->has_stations};
+    if (request.blindness != NULL) {
+        describe_blindness(&request, group->agent);
+    }
     int64_t time_ns = test != NULL ? times->now_ns : to->sender.last.time_ns;
     uint64_t id = murmur_mix((uint64_t)time_ns) + missing->hash;
     id += request.blindness != NULL ? 1 : to->news.items_hash;
@@ -184,14 +208,18 @@ static int64_t step(struct receiver *to, const struct alert_times *times, struct
 {
     const struct agent_group *group = to->alerts->group;
     const struct alert_names *names = &to->alerts->names;
+    const char *self = actor_link_name(group->agent->link);
     update_news(to, times);
     const struct alert_facts facts = {.times = *times,
                                       .ready_ns = notifier_ready_ns(&to->notifier),
-                                      .self = actor_link_name(group->agent->link),
+                                      .self = self,
                                       .is_hearing = register_blindness(group) == NULL,
                                       .is_caught_up =
                                           names->is_current && register_is_caught_up(group),
                                       .sees_keeper = names->sees_keeper,
+                                      .is_muted = register_is_muted(group, self),
+                                      .keepers = names->keepers,
+                                      .agents_before = names->agents_before,
                                       .missing = names->missing,
                                       .news = to->news};
     const struct alert_delivery before = to->sender.last;
@@ -454,9 +482,14 @@ static void on_leave(void *self, struct agent_group *group)
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
+    struct group_alerts *alerts = alerts_of(self, group);
     (void)json;
     if (event->type == ACTOR_EVENT_LINK_DOWN) {
-        wake(alerts_of(self, group));
+        wake(alerts);
+    }
+    // A member's pending leave changes no row.
+    if (event->type == ACTOR_EVENT_LEAVE && alerts != NULL) {
+        alerts->review_ns = 0;
     }
 }
 

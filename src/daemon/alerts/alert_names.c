@@ -37,7 +37,7 @@ static bool grow(struct alert_names *names)
 {
     const uint32_t capacity = MAX(2 * names->capacity, (uint32_t)CAPACITY_MIN);
     for (struct alert_follower *at = names->followers; at != NULL; at = at->next) {
-        bool *told = realloc(at->reader.told, capacity * sizeof *told);
+        enum alert_told *told = realloc(at->reader.told, capacity * sizeof *told);
         if (told == NULL) {
             return false;
         }
@@ -78,7 +78,7 @@ struct alert_name *alert_names_add(struct alert_names *names, const char *name)
         return record;
     }
     for (struct alert_follower *at = names->followers; at != NULL; at = at->next) {
-        at->reader.told[names->count] = false;
+        at->reader.told[names->count] = ALERT_UNTOLD;
     }
     record = &names->records[names->count];
     alert_name_init(record, name);
@@ -89,7 +89,7 @@ struct alert_name *alert_names_add(struct alert_names *names, const char *name)
 static bool is_told(const struct alert_names *names, uint32_t index)
 {
     for (const struct alert_follower *at = names->followers; at != NULL; at = at->next) {
-        if (at->reader.told[index]) {
+        if (at->reader.told[index] != ALERT_UNTOLD) {
             return true;
         }
     }
@@ -162,6 +162,10 @@ static bool is_wavering(const struct name_view *view)
 {
     const struct observation *observed = &view->entry->observed;
     if (view->is_station) {
+        // An interruption turns a will into a grace, which is no sign of life.
+        if (observed->graces > 0 && observed->word == NAME_OFFLINE) {
+            return true;
+        }
         return observed->state == NAME_OFFLINE || observed->reason != NAME_EXPIRED;
     }
     return !observed->is_present && observed->deadline_ns != REGISTER_NEVER;
@@ -242,6 +246,60 @@ static void follow(struct alert_names *names, const struct alert_survey *survey,
     }
 }
 
+// Whether the name's present timeout is a grace of rule R1.
+static bool is_in_grace(const struct alert_survey *survey, const struct name_view *view)
+{
+    const struct observation *observed = &view->entry->observed;
+    if (!view->is_station) {
+        if (!view->entry->member.is_missed || strcmp(view->name, survey->self) == 0) {
+            return false;
+        }
+        return !observed->is_present || survey->times->now_ns < view->entry->member.grace_ns;
+    }
+    // A device without regular reports does not repeat itself, so its last word stands.
+    if (observed->for_s == 0) {
+        return false;
+    }
+    // Rule R7: a will of an unknown session resets the graces, but waits as long.
+    if (observed->reason == NAME_LOST && !observed->is_present) {
+        return true;
+    }
+    return observed->graces > 0;
+}
+
+// Rule AL13.
+static void count_unheard(struct alert_names *names, const struct alert_survey *survey,
+                          const struct name_view *view)
+{
+    const int64_t now_ns = survey->times->now_ns;
+    if (view->state == NAME_OFFLINE || !is_in_grace(survey, view)) {
+        return;
+    }
+    const struct register_row *row = &view->entry->row;
+    const int64_t sleep_ms = row->seen_ms + row->for_s * MS_PER_S - survey->now_ms;
+    if (view->state == NAME_ASLEEP && sleep_ms > 0) {
+        const int64_t sleep_ns = MIN(sleep_ms, row->for_s * MS_PER_S) * NS_PER_MS;
+        names->review_ns = MIN(names->review_ns, now_ns + sleep_ns);
+        return;
+    }
+    names->missing.unheard++;
+    if (!view->is_station) {
+        names->review_ns = MIN(names->review_ns, now_ns + NS_PER_S); // a beacon changes no row
+    }
+}
+
+static void count_agent(struct alert_names *names, const struct alert_survey *survey,
+                        const struct name_view *view)
+{
+    const bool is_keeper = (view->entry->row.traits & TRAIT_STATIONS) != 0;
+    const int order = strcmp(view->name, survey->self);
+    names->sees_keeper |= is_keeper;
+    if (order != 0 && !view->is_muted) {
+        names->keepers += is_keeper;
+        names->agents_before += order < 0 && view->entry->row.is_actord;
+    }
+}
+
 static void count_name(struct alert_names *names, const struct alert_survey *survey,
                        const struct name_view *view)
 {
@@ -254,8 +312,9 @@ static void count_name(struct alert_names *names, const struct alert_survey *sur
         names->muted_ns = MIN(names->muted_ns, survey->times->now_ns - age_ms * NS_PER_MS);
     }
     if (!view->is_station && view->state == NAME_ONLINE) {
-        names->sees_keeper |= (view->entry->row.traits & TRAIT_STATIONS) != 0;
+        count_agent(names, survey, view);
     }
+    count_unheard(names, survey, view);
 }
 
 void alert_names_survey(struct alert_names *names, const struct alert_survey *survey)
@@ -264,7 +323,8 @@ void alert_names_survey(struct alert_names *names, const struct alert_survey *su
     const int64_t recalled_ns = names->is_current ? ALERT_NEVER : horizon_ns;
     struct name_view view;
     names->missing = (struct alert_set){.has_stations = register_has_stations(survey->group)};
-    names->muted_ns = ALERT_NEVER;
+    names->muted_ns = names->review_ns = ALERT_NEVER;
+    names->keepers = names->agents_before = 0;
     names->sees_keeper = names->is_incomplete = false;
     names->is_current = survey->is_caught_up;
     for (struct name_cursor at = {0}; register_walk(survey->group, &at, &view);) {

@@ -22,9 +22,11 @@ struct alert_names {
 
     // The results of the last survey:
     struct alert_set missing;
-    bool sees_keeper;   // see struct alert_facts
+    uint32_t keepers, agents_before; // see struct alert_facts for these three
+    bool sees_keeper;
     bool is_current;    // the records were brought up to date
     bool is_incomplete; // memory for a record was lacking
+    int64_t review_ns;  // when the unheard may change without a new revision of the register
     int64_t muted_ns;   // the beginning of the oldest mute without an end, or ALERT_NEVER
 };
 
@@ -43,6 +45,7 @@ struct alert_name *alert_names_add(struct alert_names *names, const char *name);
 
 struct alert_survey {
     const struct agent_group *group;
+    const char *self;
     const struct alert_times *times;
     int64_t now_ms;     // the wall clock at `times->now_ns`
     int64_t covered_ns; // the earliest of all receivers

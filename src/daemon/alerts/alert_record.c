@@ -35,7 +35,7 @@ static int64_t steady_ns(const struct alert_record *record, int64_t now_ms, json
 }
 
 // Returns NULL if the names are not to be stored.
-static json_t *encode_names(const struct alert_record *record, int64_t now_ms)
+static json_t *encode_names(const struct alert_record *record, enum alert_told kind, int64_t now_ms)
 {
     const struct alert_names *names = record->names;
     if (record->reader->covered_ns != record->last->covered_ns) {
@@ -43,7 +43,7 @@ static json_t *encode_names(const struct alert_record *record, int64_t now_ms)
     }
     json_t *told = json_object();
     for (uint32_t i = 0; i < names->count; i++) {
-        if (!record->reader->told[i]) {
+        if (record->reader->told[i] != kind) {
             continue;
         }
         if (json_object_size(told) == STORED_NAMES_MAX) {
@@ -63,15 +63,18 @@ void alert_record_encode(json_t *file, const struct alert_record *record)
     const struct alert_delivery *last = record->last;
     const struct hash_text hash = hash_text(last->set.hash);
     const int64_t now_ms = clock_realtime_ms();
-    json_t *entry =
-        json_pack("{ss? sI sb sI sI so*}", "hash", last->is_known ? hash.text : NULL, "count",
-                  (json_int_t)last->set.count, "stations", last->set.has_stations, "time_ms",
-                  wall_ms(record, now_ms, last->time_ns), "covered_ms",
-                  wall_ms(record, now_ms, last->covered_ns), "names", encode_names(record, now_ms));
+    json_t *entry = json_pack(
+        "{ss? sI sb sI sI sb sI so* so*}", "hash", last->is_known ? hash.text : NULL, "count",
+        (json_int_t)last->set.count, "stations", last->set.has_stations, "time_ms",
+        wall_ms(record, now_ms, last->time_ns), "covered_ms",
+        wall_ms(record, now_ms, last->covered_ns), "own", last->is_own, "unheard",
+        (json_int_t)last->set.unheard, "names", encode_names(record, ALERT_LISTED, now_ms), "held",
+        encode_names(record, ALERT_HELD, now_ms));
     json_object_set_new(file, hash_text(record->receiver).text, entry);
 }
 
-static void decode_names(json_t *told, const struct alert_record *record, int64_t now_ms)
+static void decode_names(json_t *told, enum alert_told kind, const struct alert_record *record,
+                         int64_t now_ms)
 {
     char valid[REGISTER_NAME_BYTES];
     const char *text;
@@ -90,7 +93,13 @@ static void decode_names(json_t *told, const struct alert_record *record, int64_
             alert_name_note(name, record->times, ALERT_MISSING,
                             MIN(since_ns, record->last->covered_ns));
         }
-        record->reader->told[name - record->names->records] = true;
+        // The hold has outlasted the stored delivery, and only a mute in force prolongs it.
+        if (kind == ALERT_HELD) {
+            const int64_t ended_ns =
+                record->last->covered_ns + 2 * alert_precision_ns(record->times);
+            name->hold.ended_ns = MAX(name->hold.ended_ns, ended_ns);
+        }
+        record->reader->told[name - record->names->records] = kind;
     }
 }
 
@@ -110,6 +119,9 @@ void alert_record_decode(const json_t *file, const struct alert_record *record)
     *last = (struct alert_delivery){.set = {.count = (uint32_t)count, .has_stations = has_stations},
                                     .time_ns = steady_ns(record, now_ms, time_ms),
                                     .covered_ns = steady_ns(record, now_ms, covered_ms)};
+    // Formats 1 and 2 lack these, and `held`.
+    last->is_own = json_is_true(json_object_get(entry, "own"));
+    last->set.unheard = (uint32_t)json_integer_value(json_object_get(entry, "unheard"));
     const char *hash = json_string_value(json_object_get(entry, "hash"));
     if (hash != NULL) {
         last->is_known = true;
@@ -117,5 +129,6 @@ void alert_record_decode(const json_t *file, const struct alert_record *record)
     }
     json_t *told = json_object_get(entry, "names");
     record->reader->covered_ns = told != NULL ? last->covered_ns : ALERT_LONG_AGO;
-    decode_names(told, record, now_ms);
+    decode_names(told, ALERT_LISTED, record, now_ms);
+    decode_names(json_object_get(entry, "held"), ALERT_HELD, record, now_ms);
 }

@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-enum { ALERT_RECORD_FORMAT = 2 };
+enum { ALERT_RECORD_FORMAT = 3 };
 
 // One receiver's entry of the file.
 struct alert_record {

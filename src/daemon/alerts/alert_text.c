@@ -113,6 +113,38 @@ struct alert_word alert_word(const char *text)
     return word;
 }
 
+struct alert_word alert_phrase(const char *text)
+{
+    char copy[2 * sizeof(struct alert_word)];
+    snprintf(copy, sizeof copy, "%s", text);
+    for (char *at = copy; *at != '\0'; at++) {
+        if (*at == '"' || *at == '`') {
+            *at = '\'';
+        } else if ((*at == ':' || *at == ';') && at[1] == ' ') {
+            *at = ',';
+        }
+    }
+    return alert_word(copy);
+}
+
+struct alert_word alert_server(const char *url)
+{
+    const char *scheme_end = strstr(url, "://");
+    const char *host = scheme_end != NULL ? scheme_end + strlen("://") : url;
+    const char *login_end = memrchr(host, '@', strcspn(host, "/?"));
+    if (login_end != NULL) {
+        host = login_end + 1;
+    }
+    struct alert_word word;
+    const size_t len = strcspn(host, *host == '/' ? "?" : "/?");
+    snprintf(word.text, sizeof word.text, "%.*s", (int)len, host);
+    // alert_word() would spoil an IPv6 address.
+    if (*host == '[' && strspn(host, "[]:.0123456789abcdefABCDEF") == len) {
+        return word;
+    }
+    return alert_word(word.text);
+}
+
 struct alert_word alert_duration(int64_t seconds)
 {
     static const struct {

@@ -27,6 +27,12 @@ struct alert_word {
 // mention someone, add markup or begin a line in a chat.
 struct alert_word alert_word(const char *text);
 
+// Likewise for an error message, whose punctuation becomes commas and apostrophes.
+struct alert_word alert_phrase(const char *text);
+
+// Returns the host and port of a URL, or else its path. Its login and options may be secret.
+struct alert_word alert_server(const char *url);
+
 // Returns a length of time such as "14 min".
 struct alert_word alert_duration(int64_t seconds);
 

@@ -20,6 +20,12 @@ static bool is_there(enum alert_status status)
     return status == ALERT_THERE || status == ALERT_WAVERING;
 }
 
+// Whether a message calls such a name neither missing nor back.
+static bool is_held(enum alert_status status)
+{
+    return status == ALERT_MUTED || status == ALERT_WAVERING;
+}
+
 // --- A name's past -------------------------------------------------------------------------------
 
 void alert_name_init(struct alert_name *name, const char *text)
@@ -28,6 +34,7 @@ void alert_name_init(struct alert_name *name, const char *text)
                                 .changed_ns = ALERT_LONG_AGO,
                                 .spells = {no_spell, no_spell},
                                 .away = no_spell,
+                                .hold = no_spell,
                                 .flagged_ns = ALERT_LONG_AGO};
     memcpy(name->text, text, strnlen(text, sizeof name->text - 1));
 }
@@ -77,6 +84,11 @@ static void end_spell(struct alert_name *name, const struct alert_times *times,
 void alert_name_note(struct alert_name *name, const struct alert_times *times,
                      enum alert_status status, int64_t at_ns)
 {
+    if (is_held(status) && !is_held(name->status)) {
+        name->hold = (struct alert_spell){.began_ns = at_ns, .ended_ns = ALERT_NEVER};
+    } else if (!is_held(status) && is_held(name->status)) {
+        name->hold.ended_ns = at_ns;
+    }
     if (is_missing(status) && is_missing(name->status)) {
         name->status = name->spells[0].status = status; // the reason may be corrected
         return;
@@ -116,6 +128,12 @@ static void recall_absence(struct alert_name *name, const struct alert_times *ti
     if (has_returned || absence->ended_ns <= name->changed_ns + alert_precision_ns(times)) {
         return;
     }
+    // This agent may have seen the leave a moment late, but takes the return from the row.
+    struct alert_spell *open = &name->spells[0];
+    if (is_missing(name->status) && is_fault(open) &&
+        open->began_ns - absence->began_ns <= alert_precision_ns(times)) {
+        open->began_ns = MIN(open->began_ns, absence->began_ns);
+    }
     if (absence->ended_ns > unmuted_ns) {
         alert_name_note(name, times, absence->status, MAX(absence->began_ns, unmuted_ns));
     } else {
@@ -127,6 +145,12 @@ static void recall_absence(struct alert_name *name, const struct alert_times *ti
 void alert_name_recall(struct alert_name *name, const struct alert_times *times,
                        const struct alert_sighting *sighting, int64_t since_ns)
 {
+    // The row has dropped the absence that this agent takes to be lasting, so that one has ended.
+    const struct alert_spell *oldest = &sighting->absences[ROW_ABSENCES - 1];
+    const bool is_later = oldest->began_ns > name->changed_ns + alert_precision_ns(times);
+    if (is_missing(name->status) && oldest->status != ALERT_THERE && is_later) {
+        alert_name_note(name, times, ALERT_THERE, oldest->began_ns - 1);
+    }
     for (int i = ROW_ABSENCES - 1; i >= 0 && sighting->status != ALERT_MUTED; i--) {
         if (sighting->absences[i].ended_ns > since_ns) {
             recall_absence(name, times, &sighting->absences[i], sighting->unmuted_ns);
@@ -174,7 +198,7 @@ static uint64_t hash_at(const struct alert_reader *reader, const struct alert_na
 {
     uint64_t hash = 0;
     for (uint32_t i = 0; i < count; i++) {
-        if (was_missing(&names[i], at_ns, reader->told[i])) {
+        if (was_missing(&names[i], at_ns, reader->told[i] == ALERT_LISTED)) {
             hash += names[i].hash;
         }
     }
@@ -182,10 +206,17 @@ static uint64_t hash_at(const struct alert_reader *reader, const struct alert_na
 }
 
 static void adopt(const struct alert_reader *reader, const struct alert_name *names, uint32_t count,
-                  int64_t at_ns)
+                  int64_t at_ns, int64_t margin_ns)
 {
     for (uint32_t i = 0; i < count; i++) {
-        reader->told[i] = was_missing(&names[i], at_ns, reader->told[i]);
+        enum alert_told *told = &reader->told[i];
+        if (was_missing(&names[i], at_ns, *told == ALERT_LISTED)) {
+            *told = ALERT_LISTED;
+        } else if (*told != ALERT_UNTOLD && names[i].hold.began_ns <= at_ns - margin_ns) {
+            *told = ALERT_HELD;
+        } else {
+            *told = ALERT_UNTOLD;
+        }
     }
 }
 
@@ -193,25 +224,33 @@ bool alert_reader_follow(struct alert_reader *reader, const struct alert_name *n
                          uint32_t count, const struct alert_delivery *last,
                          const struct alert_times *times)
 {
-    const bool is_new = reader->covered_ns != last->covered_ns;
+    // Another sender may have seen a hold begin later or end sooner, and so have told the return.
+    const int64_t margin_ns = last->is_own ? 0 : alert_precision_ns(times);
+    bool is_new = reader->covered_ns != last->covered_ns;
+    reader->is_doubted = !last->is_known;
     if (is_new) {
         // The sender may have seen a change later than this agent. If in doubt, tell it again.
         int64_t at_ns = last->covered_ns;
         if (hash_at(reader, names, count, at_ns) != last->set.hash) {
             at_ns -= alert_precision_ns(times);
         }
-        adopt(reader, names, count, at_ns);
+        adopt(reader, names, count, at_ns, margin_ns);
         reader->covered_ns = last->covered_ns;
     }
     // Or it has seen the change earlier. No record reaches back so far, so the first is `told`.
-    if (!last->is_known || hash_at(reader, names, count, INT64_MIN) == last->set.hash) {
-        return is_new;
+    const bool differs =
+        last->is_known && hash_at(reader, names, count, INT64_MIN) != last->set.hash;
+    if (differs && hash_at(reader, names, count, times->now_ns) == last->set.hash) {
+        adopt(reader, names, count, times->now_ns, 0);
+        is_new = true;
     }
-    if (hash_at(reader, names, count, times->now_ns) != last->set.hash) {
-        return is_new;
+    for (uint32_t i = 0; i < count; i++) {
+        if (reader->told[i] == ALERT_HELD &&
+            names[i].hold.ended_ns <= last->covered_ns + margin_ns) {
+            reader->told[i] = ALERT_UNTOLD;
+        }
     }
-    adopt(reader, names, count, times->now_ns);
-    return true;
+    return is_new;
 }
 
 const struct alert_spell *alert_told_spell(const struct alert_reader *reader,
@@ -251,17 +290,35 @@ static bool was_away_untold(const struct alert_name *name, bool is_told, int64_t
     return name->away.began_ns > covered_ns - alert_precision_ns(times);
 }
 
-static unsigned items_of_missing(const struct alert_name *name, bool is_told, int64_t covered_ns,
-                                 const struct alert_times *times)
+// AL10: returns when the name will have calmed, or ALERT_LONG_AGO.
+static int64_t unstable_until_ns(const struct alert_name *name, const struct alert_times *times)
+{
+    return name->is_unstable ? name->changed_ns + alert_calm_ns(times) : ALERT_LONG_AGO;
+}
+
+// AL10: returns when the name was last to be named as one that keeps leaving.
+static int64_t named_ns(const struct alert_name *name, const struct alert_times *times)
+{
+    if (times->repeat_ns == 0 || times->now_ns >= unstable_until_ns(name, times)) {
+        return name->flagged_ns;
+    }
+    return times->now_ns - (times->now_ns - name->flagged_ns) % times->repeat_ns;
+}
+
+static unsigned items_of_missing(const struct alert_name *name, enum alert_told told,
+                                 int64_t covered_ns, const struct alert_times *times)
 {
     const int64_t from_ns = counts_ns(name, times);
-    unsigned items = is_told ? 0 : ALERT_ITEM_NEW;
+    unsigned items = told == ALERT_UNTOLD ? ALERT_ITEM_NEW : 0;
+    if (told == ALERT_HELD) {
+        items = ALERT_ITEM_AGAIN;
+    }
     if (from_ns <= covered_ns || from_ns > times->now_ns) {
         return items;
     }
     if (name->is_unstable) {
         items |= ALERT_ITEM_STAYS_AWAY;
-    } else if (name->spells[0].follows_mute && is_told) {
+    } else if (name->spells[0].follows_mute && told != ALERT_UNTOLD) {
         items |= ALERT_ITEM_UNMUTED;
     }
     return items;
@@ -271,25 +328,28 @@ unsigned alert_items(const struct alert_reader *reader, const struct alert_name 
                      uint32_t index, const struct alert_times *times)
 {
     const struct alert_name *name = &names[index];
-    const bool is_told = reader->told[index];
+    const bool is_told = reader->told[index] != ALERT_UNTOLD;
     unsigned items = 0;
-    if (was_away_untold(name, is_told, reader->covered_ns, times)) {
+    // AL9: a receiver that misses the name needs no further absence of it, until it is back.
+    const bool is_away = is_missing(name->status) || name->status == ALERT_WAVERING;
+    const bool is_missed = is_told && is_away && !reader->is_doubted;
+    if (!is_missed && was_away_untold(name, is_told, reader->covered_ns, times)) {
         items |= ALERT_ITEM_WAS_AWAY;
     }
-    if (name->flagged_ns > reader->covered_ns) {
+    if (named_ns(name, times) > reader->covered_ns) {
         items |= ALERT_ITEM_KEEPS_LEAVING;
     }
     switch (name->status) {
     case ALERT_MISSING:
     case ALERT_STOPPED:
-        return items | items_of_missing(name, is_told, reader->covered_ns, times);
+        return items | items_of_missing(name, reader->told[index], reader->covered_ns, times);
     case ALERT_THERE:
-    case ALERT_WAVERING:
         return items | (is_told ? ALERT_ITEM_BACK : 0);
     case ALERT_ENDED:
         return items | (is_told ? ALERT_ITEM_ENDED : 0);
     case ALERT_FORGOTTEN:
         return items | (is_told ? ALERT_ITEM_FORGOTTEN : 0);
+    case ALERT_WAVERING:
     case ALERT_MUTED:
         break;
     }
@@ -311,6 +371,7 @@ struct gathering {
 
 struct survey {
     const struct alert_times *times;
+    int64_t covered_ns;
     struct gathering leaves, returns;
     struct alert_news news;
 };
@@ -337,40 +398,44 @@ static void review_at(struct survey *survey, int64_t at_ns)
 
 static void survey_missing(struct survey *survey, const struct alert_name *name, unsigned items)
 {
+    enum {
+        ALARMS = ALERT_ITEM_NEW | ALERT_ITEM_AGAIN | ALERT_ITEM_STAYS_AWAY | ALERT_ITEM_UNMUTED
+    };
     const int64_t from_ns = counts_ns(name, survey->times);
     if (from_ns > survey->times->now_ns) {
         review_at(survey, from_ns);
-    } else if ((items & (ALERT_ITEM_NEW | ALERT_ITEM_STAYS_AWAY | ALERT_ITEM_UNMUTED)) != 0) {
+    } else if ((items & ALARMS) != 0) {
         gather(&survey->leaves, from_ns);
     }
 }
 
-static void survey_back(struct survey *survey, const struct alert_name *name)
-{
-    const int64_t calm_ns = name->changed_ns + alert_calm_ns(survey->times);
-    if (name->is_unstable && survey->times->now_ns < calm_ns) {
-        review_at(survey, calm_ns);
-    } else if (name->status == ALERT_WAVERING) {
-        review_at(survey, survey->times->now_ns + NS_PER_S); // a report changes no row
-    } else {
-        gather(&survey->returns, name->changed_ns);
-    }
-}
-
-static void survey_name(struct survey *survey, const struct alert_name *name, unsigned items)
+static void survey_name(struct survey *survey, const struct alert_name *name, enum alert_told told,
+                        unsigned items)
 {
     struct alert_news *news = &survey->news;
+    if (told == ALERT_LISTED) {
+        news->told_hash += name->hash;
+        news->told_muted += name->status == ALERT_MUTED;
+    }
+    if (told != ALERT_UNTOLD && name->status == ALERT_WAVERING) {
+        review_at(survey, survey->times->now_ns + NS_PER_S); // a report changes no row
+    }
     if (is_missing(name->status)) {
         survey_missing(survey, name, items);
     }
-    if ((items & ALERT_ITEM_BACK) != 0) {
-        survey_back(survey, name);
+    const int64_t calm_ns = unstable_until_ns(name, survey->times);
+    if (survey->times->now_ns < calm_ns) {
+        news->has_unstable = true;
+        review_at(survey, calm_ns);
+    } else if ((items & ALERT_ITEM_BACK) != 0) {
+        gather(&survey->returns, name->changed_ns);
+        news->has_past |= told == ALERT_HELD;
     }
     if ((items & ALERT_ITEM_WAS_AWAY) != 0) {
         gather(&survey->returns, name->away.ended_ns);
         news->has_past = true;
     }
-    if ((items & ALERT_ITEM_KEEPS_LEAVING) != 0) {
+    if (name->flagged_ns > survey->covered_ns) {
         news->other_ns = MIN(news->other_ns, name->flagged_ns);
     }
     if ((items & (ALERT_ITEM_ENDED | ALERT_ITEM_FORGOTTEN)) != 0) {
@@ -385,13 +450,10 @@ struct alert_news alert_news_survey(const struct alert_reader *reader,
 {
     const struct gathering none = {ALERT_NEVER, ALERT_LONG_AGO};
     const int64_t reminder_ns = alert_reminder_ns(muted_ns, times->now_ns);
-    struct survey survey = {times, none, none, {.other_ns = ALERT_NEVER, .review_ns = ALERT_NEVER}};
+    struct survey survey = {
+        times, reader->covered_ns, none, none, {.other_ns = ALERT_NEVER, .review_ns = ALERT_NEVER}};
     for (uint32_t i = 0; i < count; i++) {
-        survey_name(&survey, &names[i], alert_items(reader, names, i, times));
-        if (reader->told[i]) {
-            survey.news.told_hash += names[i].hash;
-            survey.news.told_muted += names[i].status == ALERT_MUTED;
-        }
+        survey_name(&survey, &names[i], reader->told[i], alert_items(reader, names, i, times));
     }
     if (reminder_ns > reader->covered_ns) {
         survey.news.other_ns = MIN(survey.news.other_ns, reminder_ns + alert_precision_ns(times));

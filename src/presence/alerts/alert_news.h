@@ -30,6 +30,7 @@ struct alert_name {
     int64_t changed_ns;
     struct alert_spell spells[2]; // in which it was missing; the newest first
     struct alert_spell away;      // the last one that is worth telling afterwards
+    struct alert_spell hold;      // the last time in which it was muted or wavering
     int64_t flagged_ns;           // when it last began to keep leaving
     enum alert_status status;
     bool is_unstable; // it kept leaving at `changed_ns`
@@ -58,13 +59,21 @@ void alert_name_recall(struct alert_name *name, const struct alert_times *times,
 // Returns the time before which nothing is news, if no receiver's `covered_ns` is earlier.
 int64_t alert_horizon_ns(const struct alert_times *times, int64_t covered_ns);
 
-// Whether the record may be deleted, provided that it is in no receiver's last message.
+// Whether the record may be deleted, provided that it is ALERT_UNTOLD for each receiver.
 bool alert_name_is_idle(const struct alert_name *name, int64_t horizon_ns);
+
+// What a receiver was last told of a name.
+enum alert_told {
+    ALERT_UNTOLD, // nothing, or that it is no longer missing
+    ALERT_LISTED, // the last message has called it missing
+    ALERT_HELD,   // an earlier one has, and the name was muted or wavering at the later ones
+};
 
 // What one receiver knows of the names.
 struct alert_reader {
-    bool *told;         // for each record: the last message has called the name missing
-    int64_t covered_ns; // of the delivery that `told` describes
+    enum alert_told *told; // for each record
+    int64_t covered_ns;    // of the delivery that `told` describes
+    bool is_doubted;       // a later message may have arrived
 };
 
 // AL12: brings `reader` up to the last delivery, which any agent may have made. Returns whether it
@@ -80,9 +89,10 @@ enum alert_item {
     ALERT_ITEM_WAS_AWAY = 1 << 2,
     ALERT_ITEM_KEEPS_LEAVING = 1 << 3,
     ALERT_ITEM_STAYS_AWAY = 1 << 4, // after it has kept leaving
-    ALERT_ITEM_UNMUTED = 1 << 5,    // and still missing, as the last message has said
+    ALERT_ITEM_UNMUTED = 1 << 5,    // and still missing, as the receiver was told
     ALERT_ITEM_ENDED = 1 << 6,
     ALERT_ITEM_FORGOTTEN = 1 << 7,
+    ALERT_ITEM_AGAIN = 1 << 8, // missing, as the receiver was told, though not by the last message
 };
 
 // Returns the items of the record `names[index]`.

@@ -8,8 +8,9 @@
 #include <sys/param.h>
 
 enum {
-    ANSWER_GAPS = 2,  // for a question and its answer; also the precision of a receipt's age
-    CONNECT_GAPS = 4, // an agent that is merely connecting is not blind, however short the wait
+    ANSWER_GAPS = 2,   // for a question and its answer; also the precision of a receipt's age
+    CONNECT_GAPS = 4,  // an agent that is merely connecting is not blind, however short the wait
+    BLIND_SENDERS = 2, // among plain members, since the first may share the broker's host
     GATHER_WAITS = 6,
     GATHER_MORE_S = 150, // a keepalive of 120 s spreads a site's wills over less
     CALM_INTERVALS = 5,
@@ -40,6 +41,11 @@ void alert_set_add(struct alert_set *set, const char *name)
 {
     set->hash += alert_name_hash(name);
     set->count++;
+}
+
+bool alert_set_is_provisional(const struct alert_set *set)
+{
+    return set->count == 0 && set->unheard > 0;
 }
 
 // Whether the receiver's last message says what this agent would say.
@@ -109,16 +115,29 @@ static int64_t repeat_due_ns(const struct alert_sender *s, const struct alert_fa
     return s->last.time_ns + MAX(facts->times.repeat_ns, facts->times.interval_ns);
 }
 
+static int64_t alarm_due_ns(const struct alert_sender *s, const struct alert_times *times,
+                            int64_t gathered_ns)
+{
+    const int64_t due_ns = MAX(gathered_ns, affordable_ns(s, times, 0));
+    if (times->is_interval_set) {
+        return MAX(due_ns, s->last.time_ns + times->interval_ns);
+    }
+    return due_ns;
+}
+
 static int64_t news_due_ns(const struct alert_sender *s, const struct alert_facts *facts)
 {
     const struct alert_times *times = &facts->times;
     const int64_t spaced_ns = s->last.time_ns + times->interval_ns;
-    int64_t alarm_ns = MAX(facts->news.alarm_ns, affordable_ns(s, times, 0));
-    int64_t other_ns = MAX(facts->news.other_ns, affordable_ns(s, times, BUDGET / 2));
-    other_ns = MAX(other_ns, spaced_ns);
-    if (times->is_interval_set) {
-        alarm_ns = MAX(alarm_ns, spaced_ns);
+    const int64_t alarm_ns = alarm_due_ns(s, times, facts->news.alarm_ns);
+    int64_t other_ns = facts->news.other_ns;
+    // AL13: a message follows when the graces have ended, unless an alarm does.
+    const bool is_settled = facts->missing.unheard == 0 && alarm_ns == ALERT_NEVER;
+    if (alert_set_is_provisional(&s->last.set) && is_settled) {
+        other_ns = MIN(other_ns, spaced_ns);
     }
+    other_ns = MAX(other_ns, affordable_ns(s, times, BUDGET / 2));
+    other_ns = MAX(other_ns, spaced_ns);
     // Other news waits for an alarm, but not for a chain of names that each return in time.
     if (alarm_ns != ALERT_NEVER && other_ns != ALERT_NEVER) {
         other_ns += alert_gather_ns(times);
@@ -130,7 +149,8 @@ static int64_t news_due_ns(const struct alert_sender *s, const struct alert_fact
 static int64_t state_due_ns(const struct alert_sender *s, const struct alert_facts *facts)
 {
     const struct alert_times *times = &facts->times;
-    const bool is_repeatable = facts->missing.count > 0 && s->last.set.count > 0;
+    const bool misses_names = facts->missing.count > 0 && s->last.set.count > 0;
+    const bool is_repeatable = misses_names || facts->news.has_unstable;
     int64_t due_ns = ALERT_NEVER;
     if (s->differs_ns != ALERT_NEVER) {
         due_ns = MAX(s->differs_ns + times->wait_ns, s->last.time_ns + times->interval_ns);
@@ -197,8 +217,11 @@ static void take_receipt(struct alert_sender *s, const struct alert_facts *facts
     }
     if (is_later) {
         spend(s, &facts->times, time_ns);
+        s->last.is_own = false;
     }
-    s->last = (struct alert_delivery){true, receipt->set, time_ns, s->last.covered_ns};
+    s->last =
+        (struct alert_delivery){true, receipt->set, time_ns, s->last.covered_ns, s->last.is_own};
+    s->has_sent_blind = false;
 }
 
 static void on_receipt(struct alert_sender *s, const struct alert_facts *facts,
@@ -363,15 +386,14 @@ static void on_delivered(struct alert_sender *s, const struct alert_facts *facts
 {
     const int64_t now_ns = facts->times.now_ns;
     s->last = (struct alert_delivery){s->attempt == ALERT_STATE, s->attempted, now_ns,
-                                      s->last.covered_ns};
+                                      s->last.covered_ns, true};
+    s->has_sent_blind = s->attempt == ALERT_BLIND;
     spend(s, &facts->times, now_ns);
     if (s->attempt == ALERT_STATE) {
         s->last.covered_ns = s->attempted_ns;
         s->has_post = true;
         s->retell_ns = now_ns + ANSWER_GAPS * facts->times.gap_ns;
         tell_receipt(s, facts, effects);
-    } else {
-        s->has_sent_blind = true;
     }
     s->attempt = ALERT_NONE;
     s->failing_ns = ALERT_NEVER;
@@ -392,31 +414,42 @@ static void on_failed(struct alert_sender *s, const struct alert_facts *facts,
 
 // --- The timer -----------------------------------------------------------------------------------
 
-// AL7
-static int64_t blind_due_ns(const struct alert_sender *s, const struct alert_facts *facts)
+// AL7: a short time of hearing, as with a broker in a crash loop, does not end the blindness.
+static void note_hearing(struct alert_sender *s, const struct alert_facts *facts)
 {
     if (facts->is_hearing) {
-        return ALERT_NEVER;
+        s->hearing_ns = MIN(s->hearing_ns, facts->times.now_ns);
+        return;
     }
-    if (!facts->missing.has_stations && !s->had_post) {
+    if (s->hearing_ns <= facts->times.now_ns - facts->times.wait_ns) {
+        s->blind_ns = facts->times.now_ns;
+        s->has_sent_blind = false;
+    }
+    s->hearing_ns = ALERT_NEVER;
+}
+
+// AL7: blind agents cannot agree on a sender, so each decides by what it knew before.
+static bool may_send_blind(const struct alert_sender *s, const struct alert_facts *facts)
+{
+    if (facts->is_muted) {
+        return false;
+    }
+    if (facts->missing.has_stations || s->last.is_own) {
+        return true;
+    }
+    return facts->keepers == 0 && facts->agents_before < BLIND_SENDERS;
+}
+
+static int64_t blind_due_ns(const struct alert_sender *s, const struct alert_facts *facts)
+{
+    if (facts->is_hearing || !may_send_blind(s, facts)) {
         return ALERT_NEVER;
     }
     if (s->has_sent_blind) {
         return repeat_due_ns(s, facts);
     }
     int64_t wait_ns = MAX(2 * facts->times.wait_ns, CONNECT_GAPS * facts->times.gap_ns);
-    return MAX(s->interrupted_ns + wait_ns, s->last.time_ns + facts->times.interval_ns);
-}
-
-static void interrupt(struct alert_sender *s, int64_t now_ns)
-{
-    if (s->interrupted_ns == ALERT_NEVER) {
-        s->interrupted_ns = now_ns;
-        s->had_post = s->has_post;
-        s->has_sent_blind = false;
-    }
-    s->has_post = false;
-    end_round(s);
+    return alarm_due_ns(s, &facts->times, s->blind_ns + wait_ns);
 }
 
 static void compare(struct alert_sender *s, const struct alert_facts *facts)
@@ -499,15 +532,16 @@ static void on_timer(struct alert_sender *s, const struct alert_facts *facts,
 {
     const int64_t now_ns = facts->times.now_ns;
     effects->deadline_ns = ALERT_NEVER;
+    note_hearing(s, facts);
     if (s->attempt != ALERT_NONE) {
         return;
     }
     if (!facts->is_caught_up) {
-        interrupt(s, now_ns);
+        s->has_post = false;
+        end_round(s);
         send_at(s, facts, blind_due_ns(s, facts), ALERT_BLIND, effects);
         return;
     }
-    s->interrupted_ns = ALERT_NEVER;
     if (s->resume_ns == ALERT_NEVER) {
         s->resume_ns = now_ns + facts->times.wait_ns;
     }
@@ -536,7 +570,7 @@ void alert_sender_init(struct alert_sender *sender, const struct alert_times *ti
                                     .resume_ns = ALERT_NEVER,
                                     .exceeds_ns = ALERT_NEVER,
                                     .failing_ns = ALERT_NEVER,
-                                    .interrupted_ns = ALERT_NEVER};
+                                    .hearing_ns = ALERT_LONG_AGO};
     end_round(sender);
 }
 

@@ -30,11 +30,14 @@ int64_t alert_calm_ns(const struct alert_times *times);
 struct alert_set {
     uint64_t hash;
     uint32_t count;
+    uint32_t unheard;  // the names that are online only by a grace; 0 in another agent's set
     bool has_stations; // that agent follows the stations
 };
 
 uint64_t alert_name_hash(const char *name);
 void alert_set_add(struct alert_set *set, const char *name);
+// AL13: whether a message about the set says that names are unheard, and is followed by another.
+bool alert_set_is_provisional(const struct alert_set *set);
 
 // What the receiver has yet to be told; see alert_news.h. A time is ALERT_NEVER if there is
 // nothing.
@@ -44,7 +47,8 @@ struct alert_news {
     uint64_t told_hash;  // of the names that this agent takes the last message to have
     uint64_t items_hash; // differs for different news
     uint32_t told_muted; // how many names of the last message have been muted since
-    bool has_past;       // an absence has ended untold
+    bool has_past;       // there is news that the set does not show
+    bool has_unstable;   // a name keeps leaving
 };
 
 // The receiver's last message from any agent. The caller stores it.
@@ -53,6 +57,7 @@ struct alert_delivery {
     struct alert_set set;
     int64_t time_ns;
     int64_t covered_ns; // when the last message with all that this agent follows was composed
+    bool is_own;        // this agent has made the delivery
 };
 
 // A question or a receipt, which agents exchange.
@@ -72,6 +77,10 @@ struct alert_facts {
     bool is_hearing;   // all sources
     bool is_caught_up; // implies `is_hearing`
     bool sees_keeper;  // another agent that is online has stations
+    bool is_muted;     // this agent's own name
+    // The other agents that are online and not muted: those with stations, and those whose names
+    // come before this agent's.
+    uint32_t keepers, agents_before;
     struct alert_set missing;
     struct alert_news news; // for the sender's present `last`
 };
@@ -120,9 +129,9 @@ struct alert_sender {
     int64_t unanswered_ns; // the first open question of any agent without stations
     int64_t failing_ns;    // since when an agent with stations has been unable to deliver
 
-    int64_t interrupted_ns; // since when this agent has not taken part
-    bool had_post;          // at that time
-    bool has_sent_blind;    // since then
+    int64_t hearing_ns;  // since when this agent has heard without a break
+    int64_t blind_ns;    // when it last became blind
+    bool has_sent_blind; // since then, and no ordinary message has followed
 };
 
 // Starts with a new receiver. The caller may then replace `last` by the stored one.

@@ -58,6 +58,15 @@ bool is_true(void)
     return (world.state.names & ~(known | unknowable | world.muted)) == 0;
 }
 
+bool is_beyond_repeats(void)
+{
+    unsigned missing = 0;
+    FOR_AGENTS (a) {
+        missing |= is_able(a) ? view_of(a) : 0;
+    }
+    return missing == 0 && world.agents[world.last.from].amnesia >= world.last.time;
+}
+
 // --- Absences ------------------------------------------------------------------------------------
 
 static bool was_muted(const struct history *history, int from, int until)
@@ -86,8 +95,28 @@ static bool was_unstable(const struct history *history, int number)
     return false;
 }
 
+// Whether the receiver has missed the name all along, from this absence into its next one.
+static bool is_within_a_told_one(int name, const struct true_absence *absence)
+{
+    const struct history *history = &world.histories[name];
+    const struct true_absence *next = absence + 1;
+    bool is_believed = false;
+    if (next == history->absences + history->count) {
+        return false;
+    }
+    for (const struct message *m = world.log; m < world.log + world.messages; m++) {
+        if (!m->is_blind && m->composed < next->left) {
+            is_believed = ((is_believed ? ~m->back : 0) | m->names) & 1U << name;
+        }
+    }
+    return is_believed;
+}
+
 static bool is_told(int name, const struct true_absence *absence)
 {
+    if (is_within_a_told_one(name, absence)) {
+        return true;
+    }
     for (const struct message *m = world.log; m < world.log + world.messages; m++) {
         const bool is_during = m->composed >= absence->left && m->composed < absence->joined + LAGS;
         const unsigned past = m->composed >= absence->joined ? m->was_away | m->keeps_leaving : 0;
@@ -221,4 +250,82 @@ void judge_budget(void)
             expect(last - first < BUDGET + span / INTERVAL, "the messages keep to the budget");
         }
     }
+}
+
+// --- Blindness and graces ------------------------------------------------------------------------
+
+static unsigned agents_with_stations(void)
+{
+    unsigned agents = 0;
+    FOR_AGENTS (a) {
+        agents |= a->has_stations ? 1U << (a - world.agents) : 0;
+    }
+    return agents;
+}
+
+// Returns false if no agent has heard for WAIT without a break.
+static bool note_sight(void)
+{
+    unsigned sighted = 0, fit = 0;
+    FOR_AGENTS (a) {
+        const unsigned bit = 1U << (a - world.agents);
+        sighted |= world.now - a->deaf > WAIT ? bit : 0;
+        fit |= world.now >= MAX(a->down, a->barred) ? bit : 0;
+    }
+    if (sighted != 0) {
+        world.sight.time = world.now;
+        world.sight.online = 0;
+        world.sight.witnesses = sighted;
+    }
+    // An agent's view of the others lags, and changes in a short time of hearing.
+    for (int i = 0; i < LAGS; i++) {
+        world.sight.online |= world.scenes[i].running & ((1U << world.count) - 1);
+    }
+    world.sight.witnesses &= fit & ~world.muted;
+    return sighted != 0;
+}
+
+// An agent with stations is enough. Without any, one agent may have died with the broker.
+static bool has_witness(void)
+{
+    const unsigned keepers = agents_with_stations();
+    if ((world.sight.online & keepers) != 0) {
+        return (world.sight.witnesses & keepers) != 0;
+    }
+    const int lost = __builtin_popcount(world.sight.online & ~world.sight.witnesses);
+    return world.sight.witnesses != 0 && lost <= 1;
+}
+
+void judge_blindness(void)
+{
+    enum { LIMIT = 300 };
+    const int seconds = note_sight() ? 0 : world.now - world.sight.time;
+    if (seconds != LIMIT && seconds != LIMIT + INTERVAL) {
+        return;
+    }
+    const bool is_spaced = world.agents[0].facts.times.is_interval_set;
+    if (seconds == LIMIT && (is_spaced || was_budget_spent(world.now))) {
+        return;
+    }
+    bool is_told = false;
+    for (const struct message *m = world.log; m < world.log + world.messages; m++) {
+        is_told |= m->is_blind && m->time > world.sight.time;
+    }
+    expect(is_told || !has_witness(), "if no agent can hear for five minutes, a message says so");
+}
+
+// A plain member's message says that it omits the stations.
+void judge_graces(const struct message *message)
+{
+    const unsigned hidden = world.scenes[world.now % LAGS].unheard & world.dead;
+    const bool calms = message->names == 0 && !message->is_provisional;
+    expect(!calms || hidden == 0 || !world.agents[message->from].has_stations,
+           "no message says that nobody is missing while a dead name is in its grace");
+}
+
+void judge_follow_up(void)
+{
+    const bool may_follow = is_able(&world.agents[world.last.from]) &&
+                            world.agents[world.last.from].amnesia < world.last.time;
+    expect(!world.last.is_provisional || !may_follow, "a message about unheard names is followed");
 }

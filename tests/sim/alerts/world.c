@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 struct world world;
 
@@ -41,7 +42,7 @@ int draw(int below)
 
 bool hears(const struct agent *a)
 {
-    return world.now >= a->down && world.now >= a->cut;
+    return world.now >= a->down && world.now >= a->cut && world.now >= world.outage;
 }
 
 static struct scene scene_of(const struct agent *a)
@@ -50,6 +51,7 @@ static struct scene scene_of(const struct agent *a)
     scene.missing |= a->extra;
     if (!a->has_stations) {
         scene.forgotten |= STATIONS;
+        scene.unheard = 0;
     }
     scene.missing &= ~(scene.muted | scene.forgotten);
     return scene;
@@ -119,7 +121,7 @@ static void survey(struct agent *a, const struct scene *scene)
             const struct alert_sighting row = read_row(a, i, status);
             alert_name_recall(&a->names[i], times, &row, horizon_ns);
         }
-        if (!a->told[i] && alert_name_is_idle(&a->names[i], horizon_ns)) {
+        if (a->told[i] == ALERT_UNTOLD && alert_name_is_idle(&a->names[i], horizon_ns)) {
             clear_record(a, i);
             a->names[i].status = status;
         }
@@ -137,6 +139,18 @@ static bool sees_keeper(const struct agent *a, const struct scene *scene)
         }
     }
     return false;
+}
+
+static void count_agents(struct agent *a, const struct scene *scene)
+{
+    a->facts.keepers = a->facts.agents_before = 0;
+    FOR_AGENTS (other) {
+        const unsigned bit = 1U << (other - world.agents);
+        if (other != a && (scene->running & ~scene->muted & bit) != 0) {
+            a->facts.keepers += other->has_stations;
+            a->facts.agents_before += other < a;
+        }
+    }
 }
 
 // The timer runs only at its deadline or after a change, so a wrong deadline shows.
@@ -157,9 +171,12 @@ static void update_facts(struct agent *a)
     facts->is_hearing = hears(a);
     facts->is_caught_up = is_caught_up;
     facts->sees_keeper = sees_keeper(a, &scene);
+    facts->is_muted = (scene.muted & 1U << (a - world.agents)) != 0;
     facts->missing =
-        (struct alert_set){names, (uint32_t)__builtin_popcount(names), a->has_stations};
+        (struct alert_set){names, (uint32_t)__builtin_popcount(names),
+                           (uint32_t)__builtin_popcount(scene.unheard), a->has_stations};
     if (is_caught_up) {
+        count_agents(a, &scene);
         survey(a, &scene);
     } else {
         a->is_current = false;
@@ -188,18 +205,23 @@ void restart(struct agent *a, int seconds, enum agent_file file)
         const struct alert_spell *spell = alert_told_spell(&a->reader, &a->names[i], times);
         const int64_t since_ns = spell != NULL ? spell->began_ns : stored.covered_ns;
         clear_record(a, i);
-        a->told[i] &= has_names;
-        if (a->told[i]) {
+        if (!has_names) {
+            a->told[i] = ALERT_UNTOLD;
+        }
+        if (a->told[i] != ALERT_UNTOLD) {
             alert_name_note(&a->names[i], times, ALERT_MISSING, since_ns);
+        }
+        if (a->told[i] == ALERT_HELD) {
+            a->names[i].hold.ended_ns = stored.covered_ns + 2 * alert_precision_ns(times);
         }
     }
     alert_sender_init(&a->sender, times, prng_bits(&world.prng));
     if (file != FILE_LOST) {
         a->sender.last = stored;
     } else {
-        world.amnesia = world.now;
+        world.amnesia = a->amnesia = world.now;
     }
-    a->reader = (struct alert_reader){a->told, a->sender.last.covered_ns};
+    a->reader = (struct alert_reader){.told = a->told, .covered_ns = a->sender.last.covered_ns};
     if (file != FILE_LOST && !has_names) {
         a->reader.covered_ns = ALERT_LONG_AGO;
     }
@@ -212,7 +234,9 @@ static struct message compose(const struct agent *a, bool is_blind)
                               .composed = world.now,
                               .time = world.now + world.latency,
                               .names = view_of(a),
-                              .is_blind = is_blind};
+                              .is_blind = is_blind,
+                              .is_provisional =
+                                  !is_blind && alert_set_is_provisional(&a->facts.missing)};
     for (int i = 0; i < NAMES && !is_blind; i++) {
         const unsigned items = alert_items(&a->reader, a->names, (uint32_t)i, times);
         const unsigned unstable = ALERT_ITEM_KEEPS_LEAVING | ALERT_ITEM_STAYS_AWAY;
@@ -262,25 +286,29 @@ static void step(struct agent *a, struct alert_input input)
     }
     if (effects.send == ALERT_STATE) {
         judge_all_clear(a);
+        judge_graces(&a->message);
     }
 }
 
 static void receive(const struct message *message)
 {
-    const bool has_past = message->was_away != 0 || message->keeps_leaving != 0;
+    const bool has_past =
+        (message->was_away | message->keeps_leaving | (message->back & world.believed)) != 0;
     if (world.messages > 0) {
         const bool is_same = message->names == world.last.names && !message->names_mutes;
         world.repeats += !message->is_blind && is_same && !has_past;
         world.hasty += message->time < world.last.time + INTERVAL;
     }
-    trace("message from %c%s: missing %x, back %x, was away %x, keeps leaving %x",
-          'a' + message->from, message->is_blind ? " (blind)" : "", message->names, message->back,
+    trace("message from %c%s%s: missing %x, back %x, was away %x, keeps leaving %x",
+          'a' + message->from, message->is_blind ? " (blind)" : "",
+          message->is_provisional ? " (provisional)" : "", message->names, message->back,
           message->was_away, message->keeps_leaving);
     expect(world.messages < MESSAGES_MAX, "the messages are few");
     world.log[world.messages++] = world.last = *message;
     if (!message->is_blind) {
         expect((message->names & PHANTOM) == 0, "only an agent that has caught up reports");
         world.state = *message;
+        world.believed = (world.believed & ~message->back) | message->names;
     }
 }
 
@@ -326,22 +354,43 @@ static void run_agent(struct agent *a)
 
 // --- The world -----------------------------------------------------------------------------------
 
-// A station's row changes only while some agent can hear it.
+// A station's row changes only while some agent can hear it. After an interruption, the living
+// report one by one, and the dead leave when their grace ends.
+static void hear_stations(struct scene *scene, const struct scene *before)
+{
+    bool is_heard = false;
+    FOR_AGENTS (a) {
+        is_heard |= hears(a) && a->has_stations;
+    }
+    if (!is_heard) {
+        world.graced = world.now;
+        scene->missing = before->missing & STATIONS;
+        scene->unheard = STATIONS & ~scene->missing;
+        return;
+    }
+    const int seconds = world.now - world.graced;
+    if (seconds < world.grace) {
+        const unsigned reported = STATIONS & ((STATION << MIN(seconds / 10, STATION_COUNT)) - 1);
+        scene->unheard = before->unheard & ~(reported & ~world.dead);
+    }
+    scene->missing = world.dead & ~scene->unheard;
+}
+
 static struct scene next_scene(const struct scene *before)
 {
-    struct scene scene = {.missing = before->missing & STATIONS,
-                          .muted = world.muted,
-                          .wavering = world.wavering,
-                          .forgotten = world.forgotten};
+    struct scene scene = {
+        .muted = world.muted, .wavering = world.wavering, .forgotten = world.forgotten};
     unsigned agents = 0;
+    hear_stations(&scene, before);
     FOR_AGENTS (a) {
         const unsigned bit = 1U << (a - world.agents);
         if (hears(a)) {
             a->seen = world.now;
             a->has_stopped = false;
-            scene.missing = a->has_stations ? world.dead : scene.missing;
         } else {
+            a->deaf = world.now;
             a->caught_up = world.now + CATCH_UP;
+            a->seen += world.now < world.outage; // nobody leaves while the broker is down
         }
         agents |= a->has_stopped || world.now - a->seen > NOTICE ? bit : 0;
         scene.stopped |= a->has_stopped ? bit : 0;
@@ -391,6 +440,7 @@ void run_for(int seconds)
                 run_agent(a);
             }
         }
+        judge_blindness();
     }
 }
 

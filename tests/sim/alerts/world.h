@@ -11,7 +11,7 @@ enum { AGENTS_MAX = 7, LAGS = 3, TELLS_MAX = 64, ABSENCES_MAX = 128, MESSAGES_MA
 // Seconds.
 enum { WAIT = 30, GATHER = 180, INTERVAL = 360, CALM = 5 * INTERVAL, ASKING = 45 };
 enum { HOUR = 3600, DAY = 86400, WEEK = 7 * DAY, QUIET = 3000, FOREVER = 99 * DAY };
-enum { CATCH_UP = 10, NOTICE = 30, BACKOFF = 30 };
+enum { CATCH_UP = 10, NOTICE = 30, BACKOFF = 30, GRACE = 400 };
 
 // A set has a bit for each agent, and for each station. OLD is a dead name that only some agents
 // know, and an agent that has not caught up believes in PHANTOM.
@@ -22,12 +22,12 @@ enum { STATIONS = PHANTOM - STATION };
 struct message {
     int from, composed, time;
     unsigned names, back, was_away, keeps_leaving;
-    bool is_blind, names_mutes;
+    bool is_blind, is_provisional, names_mutes;
 };
 
 // What the register says in one second.
 struct scene {
-    unsigned missing, stopped, muted, wavering, forgotten, running;
+    unsigned missing, stopped, muted, wavering, forgotten, running, unheard;
 };
 
 struct true_absence {
@@ -47,7 +47,7 @@ struct history {
 struct agent {
     struct alert_sender sender;
     struct alert_name names[NAMES];
-    bool told[NAMES];
+    enum alert_told told[NAMES];
     struct alert_reader reader;
     struct alert_facts facts;
     struct scene seen_scene;
@@ -58,6 +58,8 @@ struct agent {
     bool has_stations, has_stopped;
     int down, cut, barred; // until when it does not run, hear, or reach the receiver
     int seen, caught_up, retry;
+    int amnesia;            // when it has last started without its file
+    int deaf;               // the last time at which it did not hear
     struct message message; // in flight until its `time`, unless that is 0
     int64_t deadline_ns;
 };
@@ -77,11 +79,22 @@ struct world {
     int endless_mute;                          // since when there is one; 0: there is none
     struct scene scenes[LAGS];
     struct history histories[NAMES];
+    int outage;  // until when the broker is down
+    int grace;   // its length; 0: wills are never missed
+    int graced;  // when the stations' graces have begun
     int amnesia; // when an agent has last started without its file
     struct tells tells[2];
     struct message last, state; // the last message, and the last that was not blind
     struct message log[MESSAGES_MAX];
     int messages, repeats, hasty;
+    unsigned
+        believed; // the names that the receiver was told are missing, and not that they are back
+    // The last second in which an agent had heard for WAIT without a break:
+    struct {
+        int time;
+        unsigned online;    // the agents
+        unsigned witnesses; // those that had heard so long, and could have sent ever since
+    } sight;
 };
 
 extern struct world world;
@@ -105,10 +118,18 @@ unsigned view_of(const struct agent *a);
 
 // Whether the last message has all that the agents know.
 bool is_true(void);
+// Whether its sender has lost its file since, and no name is missing, so that no repeat comes.
+bool is_beyond_repeats(void);
 
-// These fail the test. `has_faults`: agents have failed in this world.
+// These fail the test. The world calls the first in each second, and the second for each message
+// that is composed.
+void judge_blindness(void);
+void judge_graces(const struct message *message);
+
+// These fail the test too. `has_faults`: agents have failed in this world.
 void judge_absences(bool has_faults);
 void judge_delays(void);
 void judge_budget(void);
+void judge_follow_up(void);
 
 #endif
