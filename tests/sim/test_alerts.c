@@ -34,6 +34,7 @@ static void disturb(struct agent *a, int seconds)
 static void end_faults(void)
 {
     const struct agent *survivor = &world.agents[draw(world.count)];
+    world.outage = 0;
     FOR_AGENTS (a) {
         a->down = a->cut = a->barred = 0;
         if (a != survivor && draw(2) == 0) {
@@ -58,12 +59,31 @@ static void change_stations(int pace)
     }
 }
 
+// The broker is down, or in a crash loop, until `*ends`.
+static void disturb_broker(int *ends, bool loops)
+{
+    if (world.now >= *ends && draw(2000) == 0) {
+        *ends = world.now + 20 + 350 * draw(3);
+        world.dead |= draw(2) == 0 ? STATION << 1 : 0;
+    }
+    if (world.now >= *ends) {
+        return;
+    }
+    if (!loops) {
+        world.outage = *ends;
+    } else if (world.now >= world.outage + WAIT - 5 ||
+               (world.now > world.outage && draw(10) == 0)) {
+        world.outage = world.now + 5 + draw(40);
+    }
+}
+
 static void play(int kind, uint64_t seed)
 {
     static const int lengths[] = {5, 60, 900};
     open_world(seed, 1 + (int)(seed % AGENTS_MAX));
     const int pace = 60 + draw(600), keepers = 1 + draw(4);
     const bool is_interval_set = draw(4) == 0;
+    world.grace = pace % 5 == 0 ? 0 : GRACE;
     world.latency = draw(4) == 0 ? draw(30) : 0;
     world.loss = (kind & FAULTY) != 0 && draw(2) == 0 ? 0.05 : 0;
     FOR_AGENTS (a) {
@@ -74,8 +94,12 @@ static void play(int kind, uint64_t seed)
             a->has_stations = draw(5) < keepers;
         }
     }
+    int outage_ends = 0;
     while (world.now < HOUR) {
         change_stations(pace);
+        if ((kind & FAULTY) != 0) {
+            disturb_broker(&outage_ends, pace % 3 == 0);
+        }
         if ((kind & MUTING) != 0 && draw(200) == 0) {
             world.muted ^= (unsigned)STATION << draw(4);
         }
@@ -116,8 +140,9 @@ START_TEST(last_message_becomes_true)
             expect((_i & FAULTY) != 0, "only a fault delays the truth");
             late++;
             run_for(DAY);
-            expect(is_true(), "the daily repeat is true");
+            expect(is_true() || is_beyond_repeats(), "the daily repeat is true");
         }
+        judge_follow_up();
         judge_absences((_i & FAULTY) != 0);
         const int before = world.messages;
         run_for(2 * INTERVAL);
@@ -318,6 +343,123 @@ START_TEST(wait_interval_and_repeat_are_kept)
 }
 END_TEST
 
+// --- Blindness and graces ------------------------------------------------------------------------
+
+static struct agent *settle_members(int seed, int count)
+{
+    open_world((uint64_t)seed, count);
+    FOR_AGENTS (a) {
+        a->has_stations = false;
+    }
+    run_for(QUIET);
+    return &world.agents[world.last.from];
+}
+
+// Returns the agents that say so, after the broker has been down for that time.
+static unsigned lose_broker(int seconds)
+{
+    const int before = world.messages;
+    unsigned senders = 0;
+    world.outage = world.now + seconds + 1;
+    run_for(seconds);
+    for (int i = before; i < world.messages; i++) {
+        const unsigned bit = 1U << world.log[i].from;
+        expect(world.log[i].is_blind && (senders & bit) == 0,
+               "an agent says once that it is blind");
+        senders |= bit;
+    }
+    return senders;
+}
+
+START_TEST(blindness_is_an_alarm)
+{
+    settle(_i, 2);
+    expect(lose_broker(2 * WAIT - 1) == 0, "a short outage is no message");
+    run_for(QUIET);
+    world.dead = STATION;
+    run_for(3 * WAIT);
+    expect(world.messages == 2, "the station's alarm is the only message");
+    expect(lose_broker(2 * WAIT + 1) == 3, "each agent with stations sends, and waits no interval");
+    run_for(QUIET);
+    expect(!world.last.is_blind && is_true(), "an ordinary message follows");
+    expect(lose_broker(QUIET) == 3, "the next outage is told too");
+}
+END_TEST
+
+START_TEST(first_two_members_and_last_sender_tell_of_blindness)
+{
+    const unsigned last = 1U << (settle_members(_i, 5) - world.agents);
+    FOR_AGENTS (a) {
+        restart(a, 5, FILE_KEPT);
+        run_for(2 * WAIT);
+    }
+    expect(lose_broker(QUIET) == (3 | last), "a restart has not changed the senders");
+}
+END_TEST
+
+START_TEST(members_leave_blindness_to_an_agent_with_stations)
+{
+    open_world((uint64_t)_i, 3);
+    world.agents[0].has_stations = world.agents[1].has_stations = false;
+    run_for(QUIET);
+    expect(lose_broker(QUIET) == 1 << 2, "the agent with stations is the only sender");
+}
+END_TEST
+
+START_TEST(broker_in_a_crash_loop_is_told)
+{
+    settle(_i, 1);
+    for (int i = 0; i < 20; i++) {
+        world.outage = world.now + 15;
+        run_for(20);
+    }
+    expect(world.messages == 2 && world.last.is_blind, "short times of hearing do not count");
+}
+END_TEST
+
+START_TEST(muted_agent_omits_only_its_blindness)
+{
+    settle(_i, 1);
+    world.muted = 1;
+    expect(lose_broker(QUIET) == 0, "a muted agent does not say that it is blind");
+    world.dead = STATION;
+    run_for(QUIET);
+    expect(world.last.names == STATION, "it sends the other messages");
+}
+END_TEST
+
+START_TEST(dead_name_in_its_grace_is_not_there)
+{
+    settle(_i, 2);
+    world.grace = GRACE;
+    world.dead = STATION;
+    world.outage = world.now + QUIET;
+    run_for(QUIET + GRACE - 1);
+    expect(world.last.is_provisional, "the message after the outage says that names are unheard");
+    const int before = world.messages;
+    run_for(QUIET);
+    expect(world.messages == before + 1 && world.last.names == STATION, "only the alarm follows");
+}
+END_TEST
+
+START_TEST(message_about_unheard_names_is_followed_once)
+{
+    struct agent *a = settle(_i, 1);
+    world.grace = GRACE;
+    restart(a, 5, FILE_KEPT);
+    run_for(QUIET);
+    expect(world.messages == 1, "a grace alone makes no message due");
+    lose_broker(QUIET);
+    run_for(3 * WAIT);
+    expect(world.messages == 3 && world.last.is_provisional, "some stations have yet to report");
+    if (_i % 2 == 0) {
+        restart(a, 5, FILE_KEPT);
+    }
+    run_for(DAY);
+    expect(world.messages == 4 && !world.last.is_provisional, "one message follows");
+}
+END_TEST
+
 // --- News ----------------------------------------------------------------------------------------
 
 static void be_away(unsigned names, int seconds, int then)
@@ -472,6 +614,79 @@ START_TEST(name_that_was_told_and_stays_away_is_an_alarm)
 }
 END_TEST
 
+START_TEST(name_that_keeps_leaving_is_repeated)
+{
+    settle(_i, 2);
+    FOR_AGENTS (a) {
+        a->facts.times.repeat_ns = HOUR * NS_PER_S;
+    }
+    flap(5);
+    const int before = world.messages;
+    flap(2 * HOUR / (8 * WAIT));
+    expect(world.messages == before + 2, "each repeat is one message");
+    expect(world.last.keeps_leaving == STATION, "the repeat names it");
+    run_for(QUIET);
+    const int calm = world.messages;
+    run_for(3 * HOUR);
+    expect(world.messages == calm, "the repeats end when it has calmed");
+}
+END_TEST
+
+// The name connects, and is gone before its leave is due.
+static void wake_briefly(unsigned name)
+{
+    world.dead &= ~name;
+    run_for(5);
+    world.wavering = name;
+    run_for(WAIT);
+}
+
+START_TEST(name_is_not_back_while_its_leave_is_pending)
+{
+    settle(_i, 2);
+    world.dead = STATION;
+    run_for(QUIET);
+    wake_briefly(STATION);
+    world.wavering = 0;
+    be_away(STATION, QUIET, 0);
+    wake_briefly(STATION);
+    world.wavering = 0;
+    world.dead = STATION;
+    run_for(QUIET);
+    expect(world.messages == 2, "short returns are no news");
+    wake_briefly(STATION);
+    world.dead = STATION << 1;
+    run_for(2 * WAIT);
+    expect(world.messages == 3 && world.last.back == 0, "another message does not call it back");
+    world.wavering = 0;
+    world.dead |= _i == 0 ? STATION : 0;
+    run_for(QUIET);
+    expect(world.messages == 4 && is_true(), "the outcome is told");
+    expect(world.last.back == (_i == 0 ? 0 : STATION), "a return is told as such");
+}
+END_TEST
+
+START_TEST(return_under_a_mute_is_told)
+{
+    struct agent *holder = settle(_i, 2);
+    world.dead = STATION;
+    run_for(QUIET);
+    world.muted = STATION;
+    run_for(WAIT);
+    be_away(STATION << 1, QUIET, QUIET);
+    world.dead = 0;
+    if (_i > 0) {
+        holder->has_stopped = true;
+        restart(holder, _i == 1 ? 5 : FOREVER, FILE_KEPT);
+    }
+    run_for(QUIET);
+    const int before = world.messages;
+    world.muted = 0;
+    run_for(DAY);
+    expect(world.messages == before + 1 && world.last.back == STATION, "it is back, once");
+}
+END_TEST
+
 START_TEST(forgotten_name_is_news)
 {
     settle(_i, 2);
@@ -531,15 +746,29 @@ int main(void)
     tcase_add_loop_test(add_case(suite, "AL6: budget"), alarms_spend_a_budget, 0, 4);
     tcase_add_test(add_case(suite, "AL6: chain"), good_news_outlasts_a_chain_of_short_absences);
     tcase_add_test(add_case(suite, "AL6: good news"), good_news_waits);
+    tcase_add_loop_test(add_case(suite, "AL7: alarm"), blindness_is_an_alarm, 0, 4);
+    tcase_add_loop_test(add_case(suite, "AL7: members"),
+                        first_two_members_and_last_sender_tell_of_blindness, 0, 8);
+    tcase_add_test(add_case(suite, "AL7: stations"),
+                   members_leave_blindness_to_an_agent_with_stations);
+    tcase_add_test(add_case(suite, "AL7: crash loop"), broker_in_a_crash_loop_is_told);
+    tcase_add_test(add_case(suite, "AL7: muted"), muted_agent_omits_only_its_blindness);
     tcase_add_test(add_case(suite, "AL8: gathering"), leaves_gather_into_one_alarm);
     tcase_add_test(add_case(suite, "AL9: good news"), good_news_waits);
     tcase_add_loop_test(add_case(suite, "AL9: was away"), past_absence_is_told, 0, 1);
+    tcase_add_loop_test(add_case(suite, "AL9: pending"),
+                        name_is_not_back_while_its_leave_is_pending, 0, 2);
     tcase_add_test(add_case(suite, "AL9: orderly"), orderly_stops_are_no_past_news);
     tcase_add_test(add_case(suite, "AL9: forgotten"), forgotten_name_is_news);
     tcase_add_test(add_case(suite, "AL10: once"), name_that_keeps_leaving_is_told_once);
     tcase_add_test(add_case(suite, "AL10: told"), name_that_was_told_and_stays_away_is_an_alarm);
+    tcase_add_test(add_case(suite, "AL10: repeat"), name_that_keeps_leaving_is_repeated);
+    tcase_add_loop_test(add_case(suite, "AL11: return"), return_under_a_mute_is_told, 0, 3);
     tcase_add_test(add_case(suite, "AL11: mutes"), muted_name_is_no_news);
     tcase_add_loop_test(add_case(suite, "AL12: restart"), past_absence_is_told, 1, 3);
+    tcase_add_loop_test(add_case(suite, "AL13: dead"), dead_name_in_its_grace_is_not_there, 0, 4);
+    tcase_add_loop_test(add_case(suite, "AL13: living"),
+                        message_about_unheard_names_is_followed_once, 0, 4);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

@@ -58,6 +58,7 @@ def two_agents_send_one_alert(world: World) -> None:
     check(sum("site=south" in body["text"] for body in chat.taken) == 1, chat.taken)
     world.broker.kill()
     world.wait("a blind alert", 15, lambda: chat.taken[-1].get("blind"))
+    check(f" link is down. Broker 127.0.0.1:{world.broker.port}: " in chat.taken[-1]["text"], chat.taken[-1])
     world.broker.start()
     check(await_names(world, lambda: chat.taken, body["names"])["gone"] == [], chat.taken)
 
@@ -91,18 +92,28 @@ def alert_on_udp(world: World) -> None:
     report_a_stopped_agent(world)
 
 
-@case(seconds=8, timing=TOLERANT, long_lease=True)
-def stored_alerts_are_read(world: World) -> None:
-    """Of two receivers in a file of format 1, one is up to date, and the other is told the difference."""
+def read_stored_alerts(world, file):
     world.start_broker()
     (world.dir / "a").mkdir()
-    shutil.copy(pathlib.Path(__file__).parent / "stored/alerts_format_1.json", world.dir / "a/g+a.alerts")
+    shutil.copy(pathlib.Path(__file__).parent / "stored" / file, world.dir / "a/g+a.alerts")
     hooks = (f"--on=alert=cat >>$STATE_DIRECTORY/{name}" for name in ("current", "outdated"))
     stored_agent(world, "a", "--alert-wait=0", "--alert-interval=1", *hooks)
     body = await_names(world, lambda: read_log(world.dir / "a/outdated"), [])
     check(body["text"] == "g: nobody is missing. Forgotten: pump7.", body)
     world.wait("the new state", 10, lambda: "pump7" not in (world.dir / "a/g+a.alerts").read_text())
     check(not (world.dir / "a/current").exists(), "a restart repeats the message")
+
+
+@case(seconds=8, timing=TOLERANT, long_lease=True)
+def stored_alerts_are_read(world: World) -> None:
+    """Of two receivers in a file of format 1, one is up to date, and the other is told the difference."""
+    read_stored_alerts(world, "alerts_format_1.json")
+
+
+@case(seconds=8, timing=TOLERANT, long_lease=True)
+def stored_alerts_of_format_2_are_read(world: World) -> None:
+    """The same for format 2."""
+    read_stored_alerts(world, "alerts_format_2.json")
 
 
 @case(seconds=40, timing=TOLERANT, long_lease=True)
@@ -150,6 +161,59 @@ def plain_members_leave_the_all_clear(world: World) -> None:
     stored_agent(world, "a", "--stations", *options)
     await_names(world, lambda: chat.taken, ["pump"])
     check(all(body["names"] for body in chat.taken[1:]), chat.taken)
+
+
+@case(seconds=60, timing=TOLERANT, long_lease=True)
+def members_tell_of_the_brokers_death(world: World) -> None:
+    """After a restart of all four members, the first two and the last sender say that they are blind, unless muted."""
+    world.start_broker()
+    chat = Webhook(world)
+    options = "--alert-wait=5", "--leave-after=20", f"--on=alert={chat.url}"
+    agents = {"d": stored_agent(world, "d", *options)}
+    await_names(world, lambda: chat.taken, [])
+    agents.update({name: stored_agent(world, name, *options) for name in "abce"})
+    world.wait("the receipts", 60, lambda: all((world.dir / f"{name}/g+{name}.alerts").exists() for name in agents))
+    check(ctl(agents["e"], "mute", "a").returncode == 0, "the mute is refused")
+    for name, agent in agents.items():
+        agent.terminate()
+        agent.wait(10)
+        agents[name] = stored_agent(world, name, *options)
+        wait_until(now() + 10)
+    world.broker.kill()
+    wait_until(now() + 30)
+    check(sorted(body["node"] for body in chat.taken[1:] if body.get("blind")) == ["b", "c", "d"], chat.taken)
+
+
+@case(seconds=90, timing=TOLERANT, long_lease=True)
+def all_are_there_needs_evidence(world: World) -> None:
+    """After the broker's outage, a station is unheard until it reports. A restart of the agent loses neither the
+    message that follows, nor the return of a name under a mute."""
+    world.start_broker()
+    chat, tap = Webhook(world), world.tap("none")
+    options = "--leave-after=0", "--alert-wait=2", "--alert-interval=1", f"--on=alert={chat.url}"
+    agent = start_keeper(world, *options)
+    for name in "pump", "mended":
+        report(tap, name, **{"for": 600})
+    report(tap, "mended", gone="left")
+    await_names(world, lambda: chat.taken, ["mended"])
+    check(ctl(agent, "mute", "mended").returncode == 0, "the mute is refused")
+    world.broker.kill()
+    world.wait("a blind alert", 15, lambda: chat.taken[-1].get("blind"))
+    world.broker.start()
+    body = await_names(world, lambda: chat.taken, [])
+    check(body["text"] == "g: 1 of 3 has not been heard yet. 1 muted name is offline." and body["unheard"] == 1, body)
+    world.wait("the stored delivery", 10, lambda: '"unheard":1' in (world.dir / "a/g+a.alerts").read_text())
+    agent.terminate()
+    agent.wait(10)
+    agent, tap, before = start_keeper(world, *options), world.tap("none"), len(chat.taken)
+    report(tap, "pump", **{"for": 600})
+    world.wait("the next message", 30, lambda: chat.taken[before:])
+    report(tap, "mended", **{"for": 600})
+    world.wait("the return", 10, lambda: ask(agent, "stations")["counts"]["online"] == 2)
+    check(ctl(agent, "unmute", "mended").returncode == 0, "the unmute is refused")
+    world.wait("the last message", 30, lambda: chat.taken[-1]["back"] == ["mended"])
+    headlines = [body["text"].split(".")[0] for body in chat.taken[before:]]
+    check(headlines == ["g: nobody is missing", "g: all 3 are there"], chat.taken)
 
 
 class Smtp(socketserver.StreamRequestHandler):
