@@ -118,6 +118,36 @@ START_TEST(takes_what_its_agent_has_room_for)
 }
 END_TEST
 
+// The announcement fills the tags to their last byte, or exceeds them by one.
+START_TEST(agent_with_a_tags_file_starts_again)
+{
+    static const char frame[] = MARKED "\"incarnation\":5,\"x\":\"\"}";
+    const int len = 512 - 2 - (1 + 9 + 3) - (int)strlen(frame) + _i;
+    struct host a, b;
+    char settings[512], about[1024], line[1100];
+    snprintf(settings, sizeof settings, ", \"tags_file\": \"%s/tags.json\"", agents.directory);
+    snprintf(about, sizeof about, "{\"incarnation\":5,\"x\":\"%0*d\"}", len, 0);
+    snprintf(line, sizeof line, "+a %s\n", _i == 0 ? about : "{\"incarnation\":5}");
+    serf_agents_run(&agents, 0, settings);
+    start_host(&a, "a", 0);
+    start_host(&b, "b", 0);
+    announce(&a, about);
+    RUN_UNTIL(contains(b.peers, line), TOLD_MS);
+    if (_i == 0) {
+        announce(&b, "{\"incarnation\":6}");
+        RUN_UNTIL(contains(b.logs, "no room for this node's presence tag"), TOLD_MS);
+    }
+    ck_assert(!contains(a.logs, "refuses") && !contains(b.logs, "refuses"));
+    host_close(&b, true);
+    host_stop(&b);
+    serf_agents_kill(&agents, 0);
+    RUN_UNTIL(!a.is_up, SOON_MS);
+    serf_agents_run(&agents, 0, settings);
+    RUN_UNTIL(a.is_up, GONE_MS);
+    host_stop(&a);
+}
+END_TEST
+
 // Its tags are gone with it; the others hear of it again when it is back.
 START_TEST(announces_again_when_its_agent_is_back)
 {
@@ -263,29 +293,66 @@ START_TEST(nothing_announced_is_nothing_to_remove)
 }
 END_TEST
 
+// Gives the agent a tag that leaves `room` bytes for the text of this node's, which is over 31.
+static void leave_room(size_t room)
+{
+    static char filler[512];
+    size_t len = 512 - 2 - (1 + strlen("role") + 3) - (1 + strlen("actor/@/a") + 3) - room;
+    memset(filler, 'x', len);
+    filler[len] = '\0';
+    set_tag(0, FAKE_AGENT_NAME, "role", filler);
+}
+
 START_TEST(leaves_out_what_stands_last)
 {
     struct host a;
     start_fake(&a);
-    fake.tag_max = (int)strlen(TAG) - 1;
+    leave_room(strlen(TAG) - 1);
     announce(&a, ABOUT);
     RUN_UNTIL(contains(fake.set,
                        "actor/@/a " MARKED "\"incarnation\":5,\"groups\":[\"g\"],\"tags\":{\"k\":"
                        "\"t, {\\\\\\\"\"}}\n"),
               SOON_MS);
-    fake.tag_max = 34;
+    leave_room(34);
     announce(&a, ABOUT);
     RUN_UNTIL(contains(fake.set, "actor/@/a " MARKED "\"incarnation\":5}\n"), SOON_MS);
+    ck_assert(!contains(fake.set, TAG));
+    leave_room(34);
+    announce(&a, "no object");
+    RUN_UNTIL(contains(fake.set, "actor/@/a no object\n"), SOON_MS);
+    ck_assert_int_eq(a.downs, 0);
+    stop_fake(&a);
+}
+END_TEST
+
+START_TEST(full_agent_gets_neither_tag_nor_farewell)
+{
+    struct host a;
+    start_fake(&a);
+    leave_room(2);
+    announce(&a, ABOUT);
+    RUN_UNTIL(contains(a.logs, "no room for this node's presence tag"), SOON_MS);
+    host_close(&a, true);
+    RUN_UNTIL(a.closeds == 1, SOON_MS);
+    ck_assert_str_eq(fake.set, "-actor/@/a\n");
+    stop_fake(&a);
+}
+END_TEST
+
+// Another client has taken the room since the list.
+START_TEST(refused_tag_is_followed_by_an_accepted_request)
+{
+    struct host a;
+    start_fake(&a);
     fake.tag_max = 5;
     announce(&a, ABOUT);
     RUN_UNTIL(contains(a.logs,
                        "the Serf agent refuses this node's presence tag (\"Encoded length of "
                        "tags exceeds limit of 512 bytes\")\n"),
               SOON_MS);
+    RUN_UNTIL(contains(fake.set, "-actor/@left/a\n"), SOON_MS);
     fake.tag_max = 0;
-    announce(&a, "no object");
-    RUN_UNTIL(contains(fake.set, "actor/@/a no object\n"), SOON_MS);
-    ck_assert_int_eq(a.downs, 0);
+    RUN_UNTIL(contains(fake.set, TAG), TOLD_MS);
     stop_fake(&a);
 }
 END_TEST
@@ -629,6 +696,7 @@ int main(void)
     tcase_add_checked_fixture(tests, make_agents, remove_agents);
     tcase_add_test(tests, many_share_an_agent);
     tcase_add_test(tests, takes_what_its_agent_has_room_for);
+    tcase_add_loop_test(tests, agent_with_a_tags_file_starts_again, 0, 2);
     tcase_add_test(tests, announces_again_when_its_agent_is_back);
     tcase_add_test(tests, deletes_only_the_tag_of_a_crashed_node);
     tests = add_case(suite, "its own tag");
@@ -636,6 +704,8 @@ int main(void)
     tcase_add_test(tests, ends_though_its_agent_does_not);
     tcase_add_test(tests, nothing_announced_is_nothing_to_remove);
     tcase_add_test(tests, leaves_out_what_stands_last);
+    tcase_add_test(tests, full_agent_gets_neither_tag_nor_farewell);
+    tcase_add_test(tests, refused_tag_is_followed_by_an_accepted_request);
     tcase_add_test(tests, what_is_too_long_is_not_announced);
     tcase_add_test(tests, sets_a_tag_again_that_is_missing);
     tests = add_case(suite, "the list");

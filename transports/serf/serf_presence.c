@@ -3,6 +3,7 @@
 #include "leftovers.h"
 #include "os/backoff.h"
 #include "rpc.h"
+#include "tag_room.h"
 #include "transports/common/host.h"
 #include "util/time_units.h"
 
@@ -29,6 +30,7 @@ enum {
     // gossip misses an agent about once in 100 times, and that agent learns of the change up to 30
     // s later.
     REPEAT_MS = 700,
+    SETS = 2,
     ORDERLY_MS = 500,
     ABOUT_MAX = 4096, // maximum size of an announcement, in bytes
     SEEN_MAX = 1024,
@@ -51,6 +53,8 @@ enum {
 // remove that pair from the announcement.
 #define MARK "{\"keepalive\":"
 #define INCARNATION "\"incarnation\":"
+
+enum { TAG_MAX = sizeof MARK + NUMBER_MAX + ABOUT_MAX };
 
 // Another node's announcement, found as a tag (key-value pair) on a live Serf agent.
 struct peer_tag {
@@ -76,16 +80,15 @@ struct serf_presence {
     bool listing;  // a request for the member list awaits its response
     bool relist;   // the Serf members changed during a list request, so it must be repeated
     int tagging;   // the number of requests to change Serf tags that await a response
-    bool retag;    // set the Serf tag again once the pending request is answered
-    bool unset;    // the current announcement has not been sent yet
-    bool again;    // the Serf tag must be set a second time, after REPEAT_MS, in case of loss
+    int sets_left; // how often this node's tag has yet to be set
+    bool is_due;   // the next of those follows the next member list, which shows the room
     bool cut;      // the announcement was truncated to fit the Serf tag, and that was logged
     bool own_seen; // this node's Serf tag was found in the member list being received
-    bool missing;  // this node's Serf tag was absent from the last member list
+    // The other tags of this node's agent, in the last whole member list and in the current one.
+    struct tag_room room, next_room;
     // The last connection error, the last connection error logged, and the last tag error logged.
     char reason[ERROR_MAX], logged_reason[ERROR_MAX], logged_tag_error[ERROR_MAX];
-    char *about;     // this node's announcement, or NULL
-    char *tag_value; // the announcement, truncated to the agent's tag size limit
+    char *about; // this node's announcement, or NULL
     struct peer_tag *seen;
     int seen_count;
     transport_farewell_fn *farewell; // may be NULL
@@ -150,59 +153,95 @@ static uint64_t remove_mark(char *text)
 
 // --- This node -----------------------------------------------------------------------------------
 
-static void set_tag(struct serf_presence *p)
+static void finish(struct serf_presence *p);
+static void request_members(struct serf_presence *p);
+
+static void format_tag(const struct serf_presence *p, const char *about, char text[TAG_MAX])
 {
-    if (p->tagging > 0) {
-        p->retag = true;
-        return;
+    int64_t keepalive_s = (p->config->keepalive_ns + NS_PER_S - 1) / NS_PER_S;
+    if (names_process(about)) {
+        snprintf(text, TAG_MAX, MARK "%" PRId64 ",%s", keepalive_s, about + 1);
+    } else {
+        snprintf(text, TAG_MAX, "%s", about);
     }
-    char marked[sizeof MARK + NUMBER_MAX + ABOUT_MAX];
-    const char *text = p->tag_value;
-    if (names_process(text)) {
-        int64_t keepalive_s = (p->config->keepalive_ns + NS_PER_S - 1) / NS_PER_S;
-        snprintf(marked, sizeof marked, MARK "%" PRId64 ",%s", keepalive_s, text + 1);
-        text = marked;
-    }
-    p->tagging++;
-    serf_rpc_tag(p->rpc, p->key, text, NULL);
 }
 
-static bool reset_tag_value(struct serf_presence *p)
+static void give_up_tag(struct serf_presence *p, const char *warning)
 {
-    char *copy = strdup(p->about);
-    if (copy != NULL) {
-        free(p->tag_value);
-        p->tag_value = copy;
+    p->sets_left = 0;
+    if (strcmp(p->logged_tag_error, warning) != 0) {
+        snprintf(p->logged_tag_error, sizeof p->logged_tag_error, "%s", warning);
+        host_log(p->config, ACTOR_LOG_WARNING, "%s", warning);
     }
-    return copy != NULL;
+}
+
+static void note_length(struct serf_presence *p, size_t len)
+{
+    size_t all = strlen(p->about);
+    if (len < all && !p->cut) {
+        host_log(p->config, ACTOR_LOG_NOTICE,
+                 "the Serf agent's tags have room for %zu of the %zu bytes that this node "
+                 "announces; the announcement is truncated",
+                 len, all);
+    }
+    p->cut = len < all;
+}
+
+// Sets as much of the announcement as the member list has left room for.
+static void set_tag(struct serf_presence *p)
+{
+    char about[ABOUT_MAX + 1], text[TAG_MAX];
+    snprintf(about, sizeof about, "%s", p->about);
+    format_tag(p, about, text);
+    while (!tag_room_fits(&p->room, p->key, text)) {
+        if (!tag_room_cut_last_pair(about)) {
+            give_up_tag(p, "the Serf agent's 512 bytes of tags have no room for this node's "
+                           "presence tag; delete other tags, or run fewer nodes on this agent");
+            return;
+        }
+        format_tag(p, about, text);
+    }
+    p->sets_left -= p->sets_left > 0;
+    p->tagging++;
+    serf_rpc_tag(p->rpc, p->key, text, NULL);
+    note_length(p, strlen(about));
 }
 
 static void on_due(uv_timer_t *timer)
 {
     struct serf_presence *p = timer->data;
-    if ((p->unset || p->missing) && reset_tag_value(p)) {
-        p->unset = p->missing = false;
-        p->again = true;
-        set_tag(p);
-    } else if (p->again) {
-        p->again = false;
-        set_tag(p);
-    }
+    p->is_due = true;
+    request_members(p);
+}
+
+static void set_tag_after(struct serf_presence *p, uint64_t delay_ms)
+{
+    p->sets_left = SETS;
+    uv_timer_start(&p->due, on_due, delay_ms, 0);
 }
 
 static void set_tag_soon(struct serf_presence *p)
 {
     if (p->is_ready && p->about != NULL) {
-        p->unset = true;
-        uv_timer_start(&p->due, on_due, jitter_within_ms(SPREAD_MS), 0);
+        set_tag_after(p, jitter_within_ms(SPREAD_MS));
     }
 }
 
-static void check_own_tag(struct serf_presence *p)
+// Call at the end of a member list. `has_grown`: a tag of another node has vanished from the agent.
+static void review_own_tag(struct serf_presence *p, bool has_grown)
 {
-    p->missing = !p->own_seen && p->about != NULL;
-    if (p->missing && !uv_is_active((uv_handle_t *)&p->due)) {
-        uv_timer_start(&p->due, on_due, MISSING_MS + jitter_within_ms(MISSING_JITTER_MS), 0);
+    if (p->about == NULL) {
+        return;
+    }
+    bool is_current = p->tagging == 0; // the list shows all of this node's changes
+    if (p->is_due && is_current) {
+        p->is_due = false;
+        uv_timer_stop(&p->due);
+        set_tag(p);
+    } else if (has_grown && (p->cut || !p->own_seen)) {
+        set_tag_soon(p);
+    } else if (!p->own_seen && is_current && p->sets_left == 0) {
+        set_tag_after(p, MISSING_MS + jitter_within_ms(MISSING_JITTER_MS));
     }
 }
 
@@ -215,95 +254,62 @@ int serf_presence_announce(struct serf_presence *p, const char *about)
     return error;
 }
 
-// Removes the last key-value pair of a JSON object. Returns false if there is at most one pair.
-static bool cut_last_pair(char *object)
+// Another client has taken the room since the last list. The agent has stored the refused tag, and
+// would not start with it. Any accepted request, such as this deletion, rewrites that file.
+static void repair_tags_file(struct serf_presence *p)
 {
-    char *comma = NULL;
-    bool quoted = false;
-    int depth = 0;
-    for (char *at = object; *at != '\0'; at++) {
-        if (quoted && *at == '\\' && at[1] != '\0') {
-            at++;
-        } else if (*at == '"') {
-            quoted = !quoted;
-        } else if (!quoted) {
-            depth += (*at == '{' || *at == '[') - (*at == '}' || *at == ']');
-            comma = *at == ',' && depth == 1 ? at : comma;
-        }
-    }
-    if (comma != NULL) {
-        memcpy(comma, "}", 2);
-    }
-    return comma != NULL;
+    char key[KEY_MAX];
+    format_key(p, FAREWELL_INFIX, p->config->name, key);
+    p->tagging++;
+    serf_rpc_delete_tag(p->rpc, p->closing ? p->key : key);
 }
 
-static void on_tag_refused(struct serf_presence *p, const char *error_message)
+static void on_tag_set(struct serf_presence *p, const char *error_message)
 {
-    if (strstr(error_message, "limit") != NULL && cut_last_pair(p->tag_value)) {
-        set_tag(p);
-    } else if (strcmp(p->logged_tag_error, error_message) != 0) {
-        snprintf(p->logged_tag_error, sizeof p->logged_tag_error, "%s", error_message);
-        host_log(p->config, ACTOR_LOG_WARNING,
+    if (error_message[0] != '\0') {
+        char warning[ERROR_MAX];
+        snprintf(warning, sizeof warning,
                  "the Serf agent refuses this node's presence tag (\"%s\")", error_message);
+        give_up_tag(p, warning);
+        return;
     }
-}
-
-static void on_tag_set(struct serf_presence *p)
-{
-    size_t all = strlen(p->about), tag_len = strlen(p->tag_value);
     p->logged_tag_error[0] = '\0';
-    if (p->unset) {
-        return; // the announcement has changed again, so this response is outdated
-    }
-    if (p->again) {
+    if (p->sets_left > 0 && !p->is_due && !uv_is_active((uv_handle_t *)&p->due)) {
         uv_timer_start(&p->due, on_due, REPEAT_MS, 0);
     }
-    if (tag_len < all && !p->cut) {
-        host_log(p->config, ACTOR_LOG_NOTICE,
-                 "the Serf agent's tags have room for %zu of the %zu bytes that this node "
-                 "announces; the announcement is truncated",
-                 tag_len, all);
-    }
-    p->cut = tag_len < all;
 }
-
-static void finish(struct serf_presence *p);
-static void request_members(struct serf_presence *p);
 
 static void on_tag_response(struct serf_presence *p, const struct serf_response *response)
 {
     p->tagging--;
+    if (response->request == SERF_TAGS && strstr(response->error, "limit") != NULL) {
+        repair_tags_file(p);
+    }
     if (p->closing) {
         if (p->tagging == 0) {
             finish(p);
         }
         return;
     }
-    if (response->request == SERF_DELETE_TAG) {
+    if (response->request == SERF_DELETE_TAG || p->is_due) {
         request_members(p);
     }
-    if (p->retag) {
-        p->retag = false;
-        set_tag(p);
-    } else if (response->request == SERF_TAGS && response->error[0] != '\0') {
-        on_tag_refused(p, response->error);
-    } else if (response->request == SERF_TAGS) {
-        on_tag_set(p);
+    if (response->request == SERF_TAGS) {
+        on_tag_set(p, response->error);
     }
 }
 
-// The farewell is shorter than the tag that it replaces, so it always fits.
 static void withdraw_tag(struct serf_presence *p, bool orderly)
 {
-    p->tagging++;
-    if (!orderly || !names_process(p->about)) {
-        serf_rpc_delete_tag(p->rpc, p->key);
-        return;
-    }
     char key[KEY_MAX], text[NUMBER_MAX];
     format_key(p, FAREWELL_INFIX, p->config->name, key);
     snprintf(text, sizeof text, "%" PRIu64, number_after(p->about, "{" INCARNATION));
-    serf_rpc_tag(p->rpc, key, text, p->key);
+    p->tagging++;
+    if (orderly && names_process(p->about) && tag_room_fits(&p->room, key, text)) {
+        serf_rpc_tag(p->rpc, key, text, p->key);
+    } else {
+        serf_rpc_delete_tag(p->rpc, p->key);
+    }
 }
 
 // --- Leftovers on this node's Serf agent ---------------------------------------------------------
@@ -496,6 +502,10 @@ static void on_tag(void *context, const struct serf_tag *tag)
     if (!p->is_up) {
         return;
     }
+    bool is_own = tag->key_len == strlen(p->key) && memcmp(tag->key, p->key, tag->key_len) == 0;
+    if (is_on_own_agent(p, tag) && !is_own) {
+        tag_room_add(&p->next_room, tag->key_len, tag->text_len);
+    }
     if (parse_key(p, tag, FAREWELL_INFIX, name)) {
         on_farewell_tag(p, tag, name);
     } else if (tag->is_listed && parse_key(p, tag, PRESENCE_INFIX, name)) {
@@ -564,6 +574,7 @@ static void request_members(struct serf_presence *p)
     }
     p->listing = true;
     p->own_seen = false;
+    p->next_room = (struct tag_room){0};
     p->listed_ms = now_ms(p);
     for (struct peer_tag *seen = p->seen; seen != NULL; seen = seen->next) {
         seen->here = false;
@@ -575,11 +586,8 @@ static void on_listed(struct serf_presence *p)
 {
     p->listing = false;
     p->logged_reason[0] = '\0';
-    check_own_tag(p);
-    bool has_room = leftovers_end_list(&p->leftovers, now_ms(p));
-    if (has_room && (p->cut || p->missing)) {
-        set_tag_soon(p);
-    }
+    p->room = p->next_room;
+    review_own_tag(p, leftovers_end_list(&p->leftovers, now_ms(p)));
     delete_leftover(p);
     schedule_sweep(p);
     report_changes(p);
@@ -606,8 +614,8 @@ static void disconnect(struct serf_presence *p)
         serf_rpc_close(p->rpc);
         p->rpc = NULL;
     }
-    p->is_ready = p->listing = p->relist = p->retag = p->missing = p->again = false;
-    p->tagging = 0;
+    p->is_ready = p->listing = p->relist = p->is_due = false;
+    p->tagging = p->sets_left = 0;
     p->leftovers = (struct leftovers){0};
     uv_timer_stop(&p->due);
     uv_timer_stop(&p->sweep);
@@ -716,7 +724,6 @@ static void release(struct serf_presence *p)
     }
     forget_all(p);
     free(p->about);
-    free(p->tag_value);
     free(p);
     closed(context);
 }
