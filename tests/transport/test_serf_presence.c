@@ -10,10 +10,11 @@
 #include "transports/transports.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { TOLD_MS = 8000, GONE_MS = 15000, SEEN_MAX = 1024, ABOUT_MAX = 4096 };
+enum { TOLD_MS = 8000, GONE_MS = 15000, RESTORE_MS = 12000, SEEN_MAX = 1024, ABOUT_MAX = 4096 };
 
 #define MARKED "{\"keepalive\":5,"
 #define ABOUT "{" PAIRS
@@ -148,6 +149,24 @@ START_TEST(agent_with_a_tags_file_starts_again)
 }
 END_TEST
 
+START_TEST(reload_of_an_agent_ends_no_presence)
+{
+    struct host a, b;
+    serf_agents_run(&agents, 0, "");
+    serf_agents_run(&agents, 1, "");
+    start_host(&a, "a", 0);
+    start_host(&b, "b", 1);
+    announce(&a, ABOUT);
+    RUN_UNTIL(contains(b.peers, "+a " ABOUT "\n"), TOLD_MS);
+    hosts_run_for(2000); // the tag is set twice
+    serf_agents_signal(&agents, 0, SIGHUP);
+    hosts_run_for(RESTORE_MS + 3000);
+    ck_assert_str_eq(b.peers, "+a " ABOUT "\n");
+    host_stop(&a);
+    host_stop(&b);
+}
+END_TEST
+
 // Its tags are gone with it; the others hear of it again when it is back.
 START_TEST(announces_again_when_its_agent_is_back)
 {
@@ -189,7 +208,8 @@ START_TEST(deletes_only_the_tag_of_a_crashed_node)
     transport_serf_doubt_record(newcomer.transport, "living");
     announce(&newcomer, about);
     RUN_UNTIL(contains(newcomer.logs, "the announcement is truncated"), TOLD_MS);
-    RUN_UNTIL(contains(living.peers, "-dead \n") && contains(living.peers, about), GONE_MS);
+    RUN_UNTIL(contains(living.peers, "-dead \n") && contains(living.peers, about),
+              GONE_MS + RESTORE_MS);
     hosts_run_for(4000); // a question for the living one would have run out by now
     ck_assert_int_eq(count_lines(newcomer.peers, "-"), 1);
     host_stop(&living);
@@ -408,6 +428,39 @@ START_TEST(tells_each_change_once)
     list_again();
     list_again();
     assert_told(&a, "-c \n");
+    stop_fake(&a);
+}
+END_TEST
+
+// The farewell is that of an earlier process.
+START_TEST(tag_that_vanishes_from_a_living_agent_is_gone_after_a_wait)
+{
+    struct host a;
+    prepare_fake(&a);
+    set_tag(0, "first", "actor/@/b", MARKED "\"incarnation\":7}");
+    open_fake(&a);
+    assert_told(&a, "+b {\"incarnation\":7}\n");
+    set_tag(0, "first", "actor/@left/b", "6");
+    list_again();
+    hosts_run_for(RESTORE_MS / 2);
+    ck_assert(!contains(a.peers, "-b"));
+    RUN_UNTIL(contains(a.peers, "-b \n"), RESTORE_MS);
+    stop_fake(&a);
+}
+END_TEST
+
+START_TEST(tag_that_vanishes_is_gone_with_its_agent)
+{
+    struct host a;
+    prepare_fake(&a);
+    set_tag(0, "first", "actor/@/b", MARKED "\"incarnation\":7}");
+    open_fake(&a);
+    assert_told(&a, "+b {\"incarnation\":7}\n");
+    set_tag(0, "first", "role", "web");
+    list_again();
+    set_tag(0, "second", "role", "web");
+    list_again();
+    assert_told(&a, "+b {\"incarnation\":7}\n-b \n");
     stop_fake(&a);
 }
 END_TEST
@@ -697,6 +750,7 @@ int main(void)
     tcase_add_test(tests, many_share_an_agent);
     tcase_add_test(tests, takes_what_its_agent_has_room_for);
     tcase_add_loop_test(tests, agent_with_a_tags_file_starts_again, 0, 2);
+    tcase_add_test(tests, reload_of_an_agent_ends_no_presence);
     tcase_add_test(tests, announces_again_when_its_agent_is_back);
     tcase_add_test(tests, deletes_only_the_tag_of_a_crashed_node);
     tests = add_case(suite, "its own tag");
@@ -710,6 +764,8 @@ int main(void)
     tcase_add_test(tests, sets_a_tag_again_that_is_missing);
     tests = add_case(suite, "the list");
     tcase_add_test(tests, tells_each_change_once);
+    tcase_add_test(tests, tag_that_vanishes_from_a_living_agent_is_gone_after_a_wait);
+    tcase_add_test(tests, tag_that_vanishes_is_gone_with_its_agent);
     tcase_add_test(tests, who_has_two_agents_is_gone_with_the_last);
     tcase_add_test(tests, passes_over_tags_that_are_none_of_these);
     tcase_add_test(tests, keeps_so_many_and_no_more);

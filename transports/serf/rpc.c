@@ -520,6 +520,9 @@ static bool report_member(struct serf_rpc *rpc, const msgpack_object *member)
     }
     const msgpack_object *name = find(member, "Name", MSGPACK_OBJECT_STR);
     const msgpack_object *tags = find(member, "Tags", MSGPACK_OBJECT_MAP);
+    if (name != NULL && rpc->expects_body && !rpc->closing) {
+        rpc->config.ops->agent(rpc->config.context, name->via.str.ptr, name->via.str.size);
+    }
     if (name != NULL && tags != NULL) {
         report_tags(rpc, &name->via.str, &tags->via.map);
     }

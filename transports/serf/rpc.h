@@ -61,6 +61,8 @@ struct serf_rpc_ops {
     void (*event)(void *context, const struct serf_event *event);
     // An agent joined, left or changed its tags. Requires serf_rpc_watch().
     void (*changed)(void *context);
+    // Called for each agent in the member list, before its tags. `name` is not NUL-terminated.
+    void (*agent)(void *context, const char *name, size_t len);
     // Called for each tag in the member list that serf_rpc_members() requested, before
     // response_received(), and for each tag of an agent that has changed, before changed().
     void (*tag)(void *context, const struct serf_tag *tag);

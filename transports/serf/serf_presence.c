@@ -26,6 +26,9 @@ enum {
     // jitter.
     MISSING_MS = 2000,
     MISSING_JITTER_MS = 2000,
+    // Another node's vanished tag counts for this long. That covers two attempts of its owner, each
+    // after a membership event that Serf delays by a second, and their gossip.
+    RESTORE_MS = 2 * (1000 + MISSING_MS + MISSING_JITTER_MS) + 2000,
     // Each tag update is sent a second time after this delay. With five agents on a busy machine,
     // gossip misses an agent about once in 100 times, and that agent learns of the change up to 30
     // s later.
@@ -61,6 +64,9 @@ struct peer_tag {
     struct peer_tag *next;
     bool here; // present in the latest member list
     bool reported;
+    bool is_agent_listed;  // in the latest member list
+    uint64_t incarnation;  // of a process that will leave a farewell, and has not done so; or 0
+    int64_t restore_by_ms; // the end of the wait for a vanished tag; 0: there is no wait
     const char *name, *about;
     char agent[]; // followed by the strings `name` and `about`
 };
@@ -72,7 +78,7 @@ struct serf_presence {
     struct serf_rpc *rpc; // NULL while disconnected
     uv_timer_t retry;     // reconnect delay, or the close timeout
     uv_timer_t due;       // delays setting this node's tag on the Serf agent
-    uv_timer_t sweep;     // the next deadline of `leftovers`
+    uv_timer_t sweep;     // the next deadline of `leftovers`, or of a vanished tag
     int open_handles;     // open timers and connections; the object is freed at 0
     bool is_up;           // the transport's link is up
     bool closing;
@@ -323,9 +329,20 @@ static void send_question_event(struct serf_presence *p, char sign, uint64_t inc
 
 static void on_sweep(uv_timer_t *timer);
 
-static void schedule_sweep(struct serf_presence *p)
+static int64_t sweep_due_ms(const struct serf_presence *p)
 {
     int64_t due_ms = leftovers_deadline_ms(&p->leftovers);
+    for (const struct peer_tag *seen = p->seen; seen != NULL; seen = seen->next) {
+        if (seen->restore_by_ms != 0 && seen->restore_by_ms < due_ms) {
+            due_ms = seen->restore_by_ms;
+        }
+    }
+    return due_ms;
+}
+
+static void schedule_sweep(struct serf_presence *p)
+{
+    int64_t due_ms = sweep_due_ms(p);
     if (due_ms == LEFTOVERS_NEVER) {
         uv_timer_stop(&p->sweep);
     } else {
@@ -341,8 +358,8 @@ static void on_sweep(uv_timer_t *timer)
     while ((incarnation = leftovers_take_question(&p->leftovers, now_ms(p))) != 0) {
         send_question_event(p, '?', incarnation);
     }
-    if (leftovers_deadline_ms(&p->leftovers) <= now_ms(p)) {
-        request_members(p); // for delete_leftover()
+    if (sweep_due_ms(p) <= now_ms(p)) {
+        request_members(p); // for delete_leftover() and await_restoration()
     } else {
         schedule_sweep(p);
     }
@@ -391,10 +408,14 @@ void serf_presence_doubt(struct serf_presence *p, const char *name)
     }
 }
 
+static bool equals(const char *text, const char *bytes, size_t len)
+{
+    return strlen(text) == len && memcmp(text, bytes, len) == 0;
+}
+
 static bool is_on_own_agent(const struct serf_presence *p, const struct serf_tag *tag)
 {
-    return tag->is_listed && tag->agent_len > 0 && tag->agent_len == strlen(p->agent) &&
-           memcmp(tag->agent, p->agent, tag->agent_len) == 0;
+    return tag->is_listed && tag->agent_len > 0 && equals(p->agent, tag->agent, tag->agent_len);
 }
 
 // --- Peers ---------------------------------------------------------------------------------------
@@ -467,12 +488,13 @@ static void on_presence_tag(struct serf_presence *p, const struct serf_tag *tag,
     char about[ABOUT_MAX + 1];
     snprintf(about, sizeof about, "%.*s", (int)tag->text_len, tag->text);
     uint64_t keepalive_s = remove_mark(about);
+    uint64_t incarnation = keepalive_s > 0 ? number_after(about, "{" INCARNATION) : 0;
     if (keepalive_s > 0 && is_on_own_agent(p, tag)) {
-        leftovers_list_node(&p->leftovers, name, number_after(about, "{" INCARNATION), keepalive_s,
-                            now_ms(p));
+        leftovers_list_node(&p->leftovers, name, incarnation, keepalive_s, now_ms(p));
     }
     struct peer_tag *seen = new_peer_tag(tag, name, about);
     if (seen != NULL) {
+        seen->incarnation = incarnation;
         add_or_refresh(p, seen);
     }
 }
@@ -488,6 +510,11 @@ static void on_farewell_tag(struct serf_presence *p, const struct serf_tag *tag,
     if (is_on_own_agent(p, tag)) {
         leftovers_list_farewell(&p->leftovers, name, incarnation, now_ms(p));
     }
+    for (struct peer_tag *seen = p->seen; seen != NULL; seen = seen->next) {
+        if (seen->incarnation == incarnation && strcmp(seen->name, name) == 0) {
+            seen->incarnation = 0;
+        }
+    }
     if (p->farewell != NULL) {
         p->farewell(p->config->host, name, incarnation);
     }
@@ -502,8 +529,7 @@ static void on_tag(void *context, const struct serf_tag *tag)
     if (!p->is_up) {
         return;
     }
-    bool is_own = tag->key_len == strlen(p->key) && memcmp(tag->key, p->key, tag->key_len) == 0;
-    if (is_on_own_agent(p, tag) && !is_own) {
+    if (is_on_own_agent(p, tag) && !equals(p->key, tag->key, tag->key_len)) {
         tag_room_add(&p->next_room, tag->key_len, tag->text_len);
     }
     if (parse_key(p, tag, FAREWELL_INFIX, name)) {
@@ -513,10 +539,51 @@ static void on_tag(void *context, const struct serf_tag *tag)
     }
 }
 
+static void on_agent(void *context, const char *name, size_t len)
+{
+    struct serf_presence *p = context;
+    for (struct peer_tag *seen = p->seen; seen != NULL; seen = seen->next) {
+        seen->is_agent_listed |= equals(seen->agent, name, len);
+    }
+}
+
+static struct peer_tag *find_listed(const struct serf_presence *p, const char *name)
+{
+    struct peer_tag *seen = p->seen;
+    while (seen != NULL && (!seen->here || strcmp(seen->name, name) != 0)) {
+        seen = seen->next;
+    }
+    return seen;
+}
+
+// Returns until when the tag's owner may set it again, or 0 if the tag is listed or counts as gone.
+static int64_t restoration_end_ms(const struct serf_presence *p, const struct peer_tag *seen)
+{
+    if (seen->here || !seen->is_agent_listed || seen->incarnation == 0) {
+        return 0;
+    }
+    // Another tag has replaced this one.
+    if (find_listed(p, seen->name) != NULL) {
+        return 0;
+    }
+    if (seen->restore_by_ms == 0) {
+        return now_ms(p) + RESTORE_MS;
+    }
+    return p->listed_ms < seen->restore_by_ms ? seen->restore_by_ms : 0;
+}
+
+// A tag that vanishes from a living agent without a farewell is no will at first (rule H1).
+static void await_restoration(struct serf_presence *p)
+{
+    for (struct peer_tag *seen = p->seen; seen != NULL; seen = seen->next) {
+        seen->restore_by_ms = restoration_end_ms(p, seen);
+    }
+}
+
 static struct peer_tag **find_vanished(struct serf_presence *p)
 {
     struct peer_tag **position = &p->seen;
-    while (*position != NULL && (*position)->here) {
+    while (*position != NULL && ((*position)->here || (*position)->restore_by_ms != 0)) {
         position = &(*position)->next;
     }
     return position;
@@ -535,10 +602,7 @@ static struct peer_tag *find_unreported(const struct serf_presence *p)
 // tag remains.
 static void report_vanished(struct serf_presence *p, struct peer_tag **position)
 {
-    struct peer_tag *left = p->seen;
-    while (left != NULL && (!left->here || strcmp(left->name, (*position)->name) != 0)) {
-        left = left->next;
-    }
+    struct peer_tag *left = find_listed(p, (*position)->name);
     if (left != NULL) {
         left->reported = false;
         forget(p, position);
@@ -577,7 +641,7 @@ static void request_members(struct serf_presence *p)
     p->next_room = (struct tag_room){0};
     p->listed_ms = now_ms(p);
     for (struct peer_tag *seen = p->seen; seen != NULL; seen = seen->next) {
-        seen->here = false;
+        seen->here = seen->is_agent_listed = false;
     }
     serf_rpc_members(p->rpc);
 }
@@ -589,6 +653,7 @@ static void on_listed(struct serf_presence *p)
     p->room = p->next_room;
     review_own_tag(p, leftovers_end_list(&p->leftovers, now_ms(p)));
     delete_leftover(p);
+    await_restoration(p);
     schedule_sweep(p);
     report_changes(p);
     if (p->is_up && p->relist) {
@@ -753,6 +818,7 @@ static const struct serf_rpc_ops rpc_ops = {
     .response_received = on_response,
     .event = on_question_event,
     .changed = on_changed,
+    .agent = on_agent,
     .tag = on_tag,
     .failed = on_failed,
     .closed = on_rpc_closed,

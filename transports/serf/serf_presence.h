@@ -2,7 +2,8 @@
 // Tracks which nodes are online over Serf (rule H1). Each node sets the tag PREFIX/@/NODE on
 // its Serf agent and reads the tags of all live agents. Serf detects the failure of an agent, but
 // not of a node that uses the agent. A tag therefore does not prove that its node is alive, but a
-// tag that disappears shows that the node is gone.
+// tag that disappears with its agent shows that the node is gone. A reload makes a living agent
+// drop its tags, so a node has the time to set its tag again.
 //
 // A node that stops in order replaces its tag by a farewell, PREFIX/@left/NODE, which has its
 // incarnation. Unlike the node's last event, a tag reaches every agent in the end. leftovers.h says
