@@ -716,13 +716,14 @@ static uint64_t shards_format_hash(void)
 
 // A mark and a field of each node follow the member list only if that field is in use, so that
 // other checkpoints keep their format. The hash that begins the shards has a longer encoding.
-enum { MINIMAL_MARK = 1, WORK_MARK, SILENCE_MARK };
+enum { MINIMAL_MARK = 1, WORK_MARK, SILENCE_MARK, KEEPALIVE_MARK };
 
 static void copy_marked(struct out *out, struct in *in, const struct nodes *nodes, uint64_t mark)
 {
     static const struct field fields[] = {
         [MINIMAL_MARK] = ONE(struct node, needs_lists, AS_FLAG, 1, 0),
-        [WORK_MARK] = ONE(struct node, work, AS_NUMBER, WORK_SOME, 0)};
+        [WORK_MARK] = ONE(struct node, work, AS_NUMBER, WORK_SOME, 0),
+        [KEEPALIVE_MARK] = ONE(struct node, keepalive_s, AS_NUMBER, PEER_KEEPALIVE_MAX_S, 0)};
     for (uint32_t i = 0; i < nodes->count && !in->is_bad; i++) {
         copy_fields(out, in, nodes_get(nodes, nodes->order[i]), &fields[mark], 1);
     }
@@ -772,6 +773,13 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
         }
     }
     put_silence(&out, e);
+    for (uint32_t i = 0; i < e->nodes.count; i++) {
+        if (nodes_get(&e->nodes, e->nodes.order[i])->keepalive_s != 0) {
+            put_number(&out, KEEPALIVE_MARK);
+            copy_marked(&out, &(struct in){0}, &e->nodes, KEEPALIVE_MARK);
+            break;
+        }
+    }
     if (e->shards != NULL && e->shards->setup.count > 0) {
         put_number(&out, shards_format_hash());
         copy_shards(&out, &(struct in){0}, e->shards);
@@ -816,6 +824,9 @@ struct engine *checkpoint_read(void *memory, void *shards, const uint8_t *bytes,
         copy_marked(NULL, &in, &e->nodes, get_number(&in));
     }
     get_silence(&in, e);
+    if (in.at != in.end && *in.at == KEEPALIVE_MARK) {
+        copy_marked(NULL, &in, &e->nodes, get_number(&in));
+    }
     e->shards = shards;
     if (shards != NULL && in.at != in.end) {
         in.is_bad |= get_number(&in) != shards_format_hash();

@@ -166,6 +166,8 @@ uint32_t engine_entries_needed(const struct engine *e, const struct input *input
         count += count_new(e, input->message);
     } else if (input->type == INPUT_PEER_PRESENT) {
         count += is_new(e, input->peer.name);
+    } else if (CORE_HAS_LEASE && input->type == INPUT_PEER_KEEPALIVE) {
+        count += is_new(e, input->keepalive.name);
     }
     return count < e->nodes.capacity ? (uint32_t)count : e->nodes.capacity;
 }

@@ -27,6 +27,10 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
                             .bytes = "node",
                             .is_name = true},
     [INPUT_PEER_ASKED] = {.input = "asked", .bytes = "node", .is_name = true},
+    [INPUT_PEER_KEEPALIVE] = {.input = "keepalive",
+                              .numbers = {"seconds"},
+                              .bytes = "node",
+                              .is_name = true},
     [INPUT_HAND_OVER_TURN] = {.input = "give", .bytes = "node", .is_name = true},
     [INPUT_AWAY] = {.input = "away", .numbers = {"span_ns"}},
     [INPUT_DRAINED] = {.input = "drained"},
@@ -116,6 +120,10 @@ struct record_input record_input_from(const struct input *input,
     case INPUT_PEER_PRESENT:
         recorded.numbers[0] = (int64_t)input->peer.incarnation;
         store_name(&recorded, input->peer.name);
+        break;
+    case INPUT_PEER_KEEPALIVE:
+        recorded.numbers[0] = input->keepalive.seconds;
+        store_name(&recorded, input->keepalive.name);
         break;
     case INPUT_PEER_ASKED:
     case INPUT_HAND_OVER_TURN:
@@ -230,6 +238,16 @@ static const char *read_number(const struct record_input *recorded, int64_t leas
     return input->number >= least && input->number <= most ? NULL : "a number is out of range";
 }
 
+static const char *read_keepalive(const struct record_input *recorded,
+                                  struct peer_keepalive *keepalive)
+{
+    if (recorded->numbers[0] < 0 || recorded->numbers[0] > PEER_KEEPALIVE_MAX_S) {
+        return "the keepalive must be 0 to 3600 s";
+    }
+    keepalive->seconds = (uint16_t)recorded->numbers[0];
+    return read_name(recorded, &keepalive->name);
+}
+
 const char *record_input_restore(const struct record_input *recorded,
                                  struct record_input_buffer *buffer, struct input *input)
 {
@@ -256,6 +274,8 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_PEER_PRESENT:
         input->peer.incarnation = (uint64_t)recorded->numbers[0];
         return read_name(recorded, &input->peer.name);
+    case INPUT_PEER_KEEPALIVE:
+        return read_keepalive(recorded, &input->keepalive);
     case INPUT_PEER_ASKED:
     case INPUT_HAND_OVER_TURN:
         return read_name(recorded, &input->name);

@@ -116,6 +116,7 @@ static void live(int turns)
     const struct name names[] = {name_of("a"), name_of("m")};
     step((struct input){.type = INPUT_LINK_UP, .limits = {.packet_max = 2000, .crowd = 3}}, NULL);
     step((struct input){.type = INPUT_PEER_PRESENT, .peer = {name_of("b"), 9}}, NULL);
+    step((struct input){.type = INPUT_PEER_KEEPALIVE, .keepalive = {name_of("b"), 120}}, NULL);
     hear_vers("a");
     hear_vers("b");
     hear(&(struct message){.type = MESSAGE_VIEW,

@@ -138,10 +138,11 @@ struct node {
         int64_t doubt_due_ns;     // when to ask again, or to decide
         int64_t asked_ns;         // when the last of the `questions` was delivered
         enum doubt doubt;
-        uint8_t questions;   // of any node, that the broker has delivered during this doubt
-        uint8_t undelivered; // this node's own questions since then
-        bool lacks_record;   // none has come since this node's last outage
-        bool is_passive;     // the node has been silent for a whole rotation
+        uint8_t questions;    // of any node, that the broker has delivered during this doubt
+        uint8_t undelivered;  // this node's own questions since then
+        bool lacks_record;    // none has come since this node's last outage
+        bool is_passive;      // the node has been silent for a whole rotation
+        uint16_t keepalive_s; // as the node has announced it, or 0
     };
     PART(liveness) struct {
         uint32_t promised_ms;  // the node's longest silence, as it has promised, or 0 (rule H5)

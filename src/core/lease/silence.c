@@ -32,9 +32,9 @@ static int64_t ask_after_ns(const struct engine *e)
     return silence_ask_after_ns(&e->config.asking, &e->params, e->ranks.seen);
 }
 
-static int64_t round_ns(const struct engine *e)
+static int64_t round_ns(const struct engine *e, const struct node *node)
 {
-    return silence_round_ns(&e->params, e->config.has_ghosts ? 0 : e->config.lease_ns);
+    return silence_round_ns(&e->params, e->config.has_ghosts ? 0 : doubt_keepalive_ns(e, node));
 }
 
 static void check_by(struct engine *e, int64_t at_ns)
@@ -91,7 +91,7 @@ static void count_question(struct engine *e, struct node *node, struct name aske
         return;
     }
     // Questions that several nodes ask at about the same time count as one.
-    if (inquiry->count == 0 || e->now_ns - inquiry->asked_ns >= round_ns(e) / 2) {
+    if (inquiry->count == 0 || e->now_ns - inquiry->asked_ns >= round_ns(e, node) / 2) {
         inquiry->count++;
         inquiry->asked_ns = e->now_ns;
     }
@@ -101,7 +101,7 @@ static void count_question(struct engine *e, struct node *node, struct name aske
         inquiry->is_own = order == 0;
     }
     if (inquiry->due_ns != 0 || inquiry->count >= JOINING_QUESTIONS) {
-        check_by(e, inquiry->asked_ns + round_ns(e));
+        check_by(e, inquiry->asked_ns + round_ns(e, node));
     }
     inquiry->due_ns = 0;
 }
@@ -268,10 +268,10 @@ static int64_t plan_ns(const struct engine *e, const struct node *node)
         return inquiry->asked_ns + ROUND_TRIP_GAPS * e->params.gap_ns;
     }
     if (inquiry->is_own || inquiry->count >= SILENCE_QUESTIONS) {
-        return inquiry->asked_ns + round_ns(e);
+        return inquiry->asked_ns + round_ns(e, node);
     }
     // Leave the questions to the asker, even if one of them is lost.
-    return inquiry->asked_ns + round_ns(e) * 9 / 4 + random_up_to_ns(e, round_ns(e));
+    return inquiry->asked_ns + round_ns(e, node) * 9 / 4 + random_up_to_ns(e, round_ns(e, node));
 }
 
 // Returns when something is due for the node, or NEVER.

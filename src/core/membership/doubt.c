@@ -97,6 +97,11 @@ static bool has_vanished(const struct node *node)
     return node->doubt == DOUBT_RECONNECTED && node->lacks_record;
 }
 
+int64_t doubt_keepalive_ns(const struct engine *e, const struct node *node)
+{
+    return later(e->config.lease_ns, node->keepalive_s * NS_PER_S);
+}
+
 // Returns how long each question waits for its answer.
 static int64_t answer_ns(const struct engine *e, const struct node *node)
 {
@@ -106,7 +111,7 @@ static int64_t answer_ns(const struct engine *e, const struct node *node)
     }
     // Otherwise the questions together outlast the 1.5 keepalives for which a broker tolerates a
     // stalled client. A will, if there is one, then comes first.
-    return later(e->config.lease_ns * 3 / 2 / QUESTIONS, ANSWER_MIN_NS) + e->params.gap_ns;
+    return later(doubt_keepalive_ns(e, node) * 3 / 2 / QUESTIONS, ANSWER_MIN_NS) + e->params.gap_ns;
 }
 
 // --- Reasons for doubt ---------------------------------------------------------------------------
@@ -470,6 +475,11 @@ static void on_timer(struct engine *e, struct effects *fx)
 
 void doubt_step(struct engine *e, const struct input *input, struct effects *fx)
 {
+    // The questions of rule H6 need the keepalive too, also where no record counts.
+    if (input->type == INPUT_PEER_KEEPALIVE) {
+        node_id id = node_cache_intern(e, input->keepalive.name);
+        nodes_get(&e->nodes, id)->keepalive_s = input->keepalive.seconds;
+    }
     if (!e->config.lingers) {
         return;
     }

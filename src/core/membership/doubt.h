@@ -17,6 +17,9 @@ bool doubt_has_record(const struct engine *e, const struct node *node);
 // Asks such a member, unless it is being asked already.
 void doubt_raise(struct engine *e, node_id id);
 
+// Returns the keepalive that the questions for the node must outlast: its own or this node's.
+int64_t doubt_keepalive_ns(const struct engine *e, const struct node *node);
+
 // Call when a turn begins, after the ring is updated and before the next outsider is chosen.
 void doubt_turn_begins(struct engine *e);
 

@@ -39,10 +39,22 @@ void receive_announce_request(struct link_group *handle, const char *about)
     }
 }
 
+static void store_announcement(struct actor *actor, const char *sender, const char *about)
+{
+    peers_store_metadata(&actor->link->peers, sender, about);
+    uint16_t keepalive_s = peers_keepalive_s(&actor->link->peers, sender);
+    if (keepalive_s > 0) {
+        driver_step(actor, &(struct input){.type = INPUT_PEER_KEEPALIVE,
+                                           .now_ns = clock_boottime_ns(),
+                                           .keepalive = {name_of(sender), keepalive_s}});
+    }
+}
+
 // Handles a message that carries or requests node metadata. Returns false for any other message.
-static bool receive_announcement(struct actor_link *link, const char *sender,
+static bool receive_announcement(struct actor *actor, const char *sender,
                                  const struct message *message)
 {
+    struct actor_link *link = actor->link;
     char about[MESSAGE_MAX_BYTES];
     size_t prefix_len = strlen(ANNOUNCE_PREFIX);
     if (message->data_len <= prefix_len ||
@@ -58,7 +70,7 @@ static bool receive_announcement(struct actor_link *link, const char *sender,
             announce_to_newcomer(link);
         }
     } else if (link->announces_in_packets) {
-        peers_store_metadata(&link->peers, sender, about);
+        store_announcement(actor, sender, about);
     }
     return true;
 }
@@ -79,7 +91,7 @@ static void receive_app_message(struct actor *actor, const struct message *messa
     if (link->peers.has_unconfirmed) {
         peers_confirm(&link->peers, message->node);
     }
-    if (receive_announcement(link, sender, message) ||
+    if (receive_announcement(actor, sender, message) ||
         (actor->election_ops != NULL &&
          actor->election_ops->on_message(actor->election_context, sender, message->data,
                                          message->data_len))) {

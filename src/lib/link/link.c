@@ -432,12 +432,20 @@ static void on_addresses_changed(void *context)
 static void notify_group(struct actor_link *link, struct link_group *handle,
                          const struct peers_presence *presence)
 {
-    if (peers_presence_concerns(presence, handle->group)) {
-        step(link, handle,
-             &(struct input){.type = presence->here ? INPUT_PEER_PRESENT : INPUT_PEER_GONE,
-                             .now_ns = clock_boottime_ns(),
-                             .peer = {name_of(presence->name), presence->incarnation}});
+    if (!peers_presence_concerns(presence, handle->group)) {
+        return;
     }
+    uint16_t keepalive_s = peers_keepalive_s(&link->peers, presence->name);
+    if (presence->here && keepalive_s > 0) {
+        step(link, handle,
+             &(struct input){.type = INPUT_PEER_KEEPALIVE,
+                             .now_ns = clock_boottime_ns(),
+                             .keepalive = {name_of(presence->name), keepalive_s}});
+    }
+    step(link, handle,
+         &(struct input){.type = presence->here ? INPUT_PEER_PRESENT : INPUT_PEER_GONE,
+                         .now_ns = clock_boottime_ns(),
+                         .peer = {name_of(presence->name), presence->incarnation}});
 }
 
 static void on_presence(void *context, const struct peers_presence *presence)

@@ -2,6 +2,7 @@
 // Stores the metadata of other nodes, and derives presence notifications for the groups.
 #include "peers.h"
 #include "core/base/message.h"
+#include "core/lease/silence_times.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -15,6 +16,7 @@ enum { PEERS_MAX = 4096 };
 // The keys of a node's entry in `known`:
 //   text         its announcement, unparsed: 4 KiB of JSON may take 66 KiB as Jansson values
 //   incarnation  from the announcement
+//   keepalive    from the announcement, in seconds; 0: unknown
 //   link         the link's outage count (`downs`) when the node was last reported; or IN_DOUBT
 //                (the node may be gone), or FROM_PACKET (the node announced itself in a packet)
 //   duplicate    another process with this name was reported, and never reported as gone
@@ -22,6 +24,7 @@ enum { PEERS_MAX = 4096 };
 //   expired      this process has left all groups here, while its announcement stayed
 #define TEXT_KEY "text"
 #define INCARNATION_KEY "incarnation"
+#define KEEPALIVE_KEY "keepalive"
 #define LINK_KEY "link"
 #define DUPLICATE_KEY "duplicate"
 #define CONFIRMED_KEY "confirmed"
@@ -69,16 +72,26 @@ static const char *find_local_address(const struct peers *peers, char text[INET6
     return text[0] != '\0' ? text : NULL;
 }
 
+// Returns NULL unless a broker tolerates a stall of this node for that long (rule H4).
+static json_t *own_keepalive(const struct actor_link_config *config)
+{
+    if (!link_config_kind(config).has_broker) {
+        return NULL;
+    }
+    return json_integer((config->keepalive_ns + NS_PER_S - 1) / NS_PER_S);
+}
+
 // The most important fields come first in the JSON, because a transport may omit the last ones.
 int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups)
 {
     char ip[INET6_ADDRSTRLEN];
     const char *uuid = peers->config->uuid[0] != '\0' ? peers->config->uuid : NULL;
-    json_t *about = json_pack(
-        "{s:I, s:o, s:s*, s:s*, s:o*, s:o, s:o, s:s}", "incarnation", (json_int_t)incarnation,
-        "groups", groups, "ip", find_local_address(peers, ip), "uuid", uuid, "agent",
-        peers->config->is_agent ? json_true() : NULL, "tags", tags_of(peers->config), "addresses",
-        local_address_list(), "version", PACKAGE_VERSION);
+    json_t *about =
+        json_pack("{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o, s:o, s:s}", "incarnation",
+                  (json_int_t)incarnation, "groups", groups, "ip", find_local_address(peers, ip),
+                  "uuid", uuid, "agent", peers->config->is_agent ? json_true() : NULL,
+                  KEEPALIVE_KEY, own_keepalive(peers->config), "tags", tags_of(peers->config),
+                  "addresses", local_address_list(), "version", PACKAGE_VERSION);
     char *text = about != NULL ? json_dumps(about, JSON_COMPACT) : NULL;
     json_decref(about);
     bool same = text != NULL && peers->announced != NULL && strcmp(text, peers->announced) == 0;
@@ -142,6 +155,18 @@ static uint64_t incarnation_of(const json_t *about)
 {
     json_int_t number = json_integer_value(json_object_get(about, INCARNATION_KEY));
     return number > 0 && (uint64_t)number <= NONCE_MAX ? (uint64_t)number : 0;
+}
+
+// Returns the keepalive from a table entry or an announcement, or 0 if it is missing or invalid.
+static uint16_t keepalive_of(const json_t *about)
+{
+    json_int_t seconds = json_integer_value(json_object_get(about, KEEPALIVE_KEY));
+    return seconds > 0 && seconds <= PEER_KEEPALIVE_MAX_S ? (uint16_t)seconds : 0;
+}
+
+uint16_t peers_keepalive_s(const struct peers *peers, const char *node)
+{
+    return keepalive_of(trusted_entry(peers, node));
 }
 
 static bool lists_group(const json_t *about, const char *group)
@@ -324,11 +349,11 @@ static json_t *store(struct peers *peers, const char *name, const char *text)
                        incarnation_of(old) == incarnation_of(about);
     peers->has_unconfirmed |= !confirmed;
     json_object_set_new(peers->known, name,
-                        json_pack("{s:s, s:I, s:I, s:b, s:b, s:b}", TEXT_KEY, text, INCARNATION_KEY,
-                                  (json_int_t)incarnation_of(about), LINK_KEY,
+                        json_pack("{s:s, s:I, s:I, s:b, s:b, s:b, s:i}", TEXT_KEY, text,
+                                  INCARNATION_KEY, (json_int_t)incarnation_of(about), LINK_KEY,
                                   (json_int_t)peers->downs, DUPLICATE_KEY,
                                   is_duplicate(peers, old, about), CONFIRMED_KEY, confirmed,
-                                  EXPIRED_KEY, has_expired));
+                                  EXPIRED_KEY, has_expired, KEEPALIVE_KEY, keepalive_of(about)));
     if (is_new && trusted_entry(peers, name) == json_object_get(peers->known, name)) {
         peers->ops->changed(peers->context, name);
     }
@@ -421,8 +446,9 @@ static void store_sealed(struct peers *peers, const char *name, const char *text
         bool is_new = differs(trusted_entry(peers, name), about);
         evict_if_full(&peers->sealed, name);
         json_object_set_new(peers->sealed, name,
-                            json_pack("{s:s, s:I, s:I}", TEXT_KEY, text, INCARNATION_KEY,
-                                      (json_int_t)incarnation_of(about), SERIAL_KEY, serial));
+                            json_pack("{s:s, s:I, s:I, s:i}", TEXT_KEY, text, INCARNATION_KEY,
+                                      (json_int_t)incarnation_of(about), SERIAL_KEY, serial,
+                                      KEEPALIVE_KEY, keepalive_of(about)));
         if (is_new) {
             peers->ops->changed(peers->context, name);
         }

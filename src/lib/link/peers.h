@@ -129,6 +129,9 @@ void peers_remove_unreported(struct peers *peers);
 // Whether a notification concerns the group.
 bool peers_presence_concerns(const struct peers_presence *presence, const char *group);
 
+// Returns the keepalive that the node has announced, in seconds, or 0.
+uint16_t peers_keepalive_s(const struct peers *peers, const char *node);
+
 // Whether metadata of the node is stored, and is not known to be outdated.
 bool peers_has_metadata(const struct peers *peers, const char *node);
 

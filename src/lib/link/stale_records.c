@@ -11,15 +11,16 @@ enum { SUSPECTS_MAX = 4096, SWEEPS_PER_TIMEOUT = 4, JITTER_PER_SUSPECT_MS = 60, 
 enum { ACK_MS = 500 }; // after a slower acknowledgement, an answer may be delayed too
 
 // Returns a time after a question by which each group has asked again, or has expired the node. It
-// also outlasts the keepalive, for which a disconnected leader may act.
-static int64_t timeout_ns(const struct actor_link *link)
+// also outlasts the keepalive, for which a disconnected leader may act. `keepalive_ns` is that of
+// the asked node, or 0.
+static int64_t timeout_ns(const struct actor_link *link, int64_t keepalive_ns)
 {
     int64_t gap_ns = 0;
     for (const struct link_group *group = link->group_table.first; group != NULL;
          group = group->next) {
         gap_ns = MAX(gap_ns, group->ops->gap_ns(group));
     }
-    return link->config.keepalive_ns + NS_PER_S + SPARE_GAPS * gap_ns;
+    return MAX(link->config.keepalive_ns, keepalive_ns) + NS_PER_S + SPARE_GAPS * gap_ns;
 }
 
 // A record is left to the members of its groups, since only they know the timing.
@@ -52,7 +53,7 @@ static void sweep(uv_timer_t *timer)
 {
     struct actor_link *link = timer->data;
     struct question question = {0};
-    int64_t now_ns = clock_boottime_ns(), wait_ns = timeout_ns(link);
+    int64_t now_ns = clock_boottime_ns();
     bool is_prompt = link->ack_received_ns - link->acked_ns < ACK_MS * NS_PER_MS, needs_ack = false;
     const char *name;
     json_t *asked;
@@ -65,6 +66,7 @@ static void sweep(uv_timer_t *timer)
     json_object_foreach_safe(link->stale_records.suspects, next, name, asked)
     {
         int64_t asked_ns = json_integer_value(asked);
+        int64_t wait_ns = timeout_ns(link, peers_keepalive_s(&link->peers, name) * NS_PER_S);
         enum standing standing = peer_query_standing(link, name);
         if (standing == STANDING_ALIVE || asked_ns == UNDELIVERED || !shares_group(link, name)) {
             stale_records_remove(link, name);
@@ -111,7 +113,7 @@ void stale_records_link_up(struct actor_link *link)
     if (!peer_query_has_topic(link)) {
         return;
     }
-    uint64_t wait_ms = (uint64_t)(timeout_ns(link) / NS_PER_MS);
+    uint64_t wait_ms = (uint64_t)(timeout_ns(link, 0) / NS_PER_MS);
     uint64_t jitter_ms = 1 + json_object_size(self->suspects) * JITTER_PER_SUSPECT_MS;
     uv_timer_start(&self->timer, sweep, wait_ms + link_random(link) % jitter_ms,
                    wait_ms / SWEEPS_PER_TIMEOUT + jitter_ms);
