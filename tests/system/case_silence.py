@@ -8,23 +8,35 @@ from bridge import start_site
 from case_presence import await_said, check_said
 from case_udp import start_lan
 from cases import case
-from clock import check, now, wait_until
+from clock import check, now, require_virtual_clock, wait_until
 from ctl import ctl, start_agent
-from processes import Node
-from world import STEADY, TOLERANT, World
+from processes import Broker, Node
+from proxy import Proxy
+from subscriber import Subscriber
+from world import DEFAULTS, STEADY, TOLERANT, World
 
 MINIMAL = ("--profile", "minimal")
 NAMES = "abcdefgh"  # more than the ring holds
 
 
-def lose_disabled_member(world: World, nodes: list[Node], seconds: float) -> None:
-    """A disabled member misses no turn. The last node stays while it runs, and leaves within `seconds` of a freeze."""
+def write_key(world: World) -> str:
+    key = world.dir / "key"
+    key.touch(mode=0o600)
+    key.write_text("5a" * 32 + "\n")
+    return str(key)
+
+
+def lose_disabled_member(world: World, nodes: list[Node], seconds: float, *site: Broker) -> None:
+    """A disabled member misses no turn. The last node stays while it runs, and leaves within `seconds` of a freeze.
+    Its site's broker dies with it, and so sends no will."""
     *others, victim = nodes
     await_said(world, others, "join", None, victim.name, 0, 5)
     check(ctl(victim, "disable").returncode == 0, "the member was not disabled")
     begin = now()
     wait_until(begin + 3 * seconds)
     check(not world.events("leave", begin), "a living member has left")
+    for broker in site:
+        broker.kill()
     frozen = victim.freeze()
     await_said(world, others, "leave", "expired", victim.name, frozen, seconds)
     victim.kill()
@@ -57,26 +69,59 @@ def silence_under_minimal_on_local_bus(world: World) -> None:
 
 @case(seconds=70, timing=TOLERANT, long_lease=True)
 def silence_with_a_key_behind_a_bridge(world: World) -> None:
-    """With a key no record counts, so lease messages ask. The site's broker has a long keepalive, and sends no will."""
-    key = world.dir / "key"
-    key.touch(mode=0o600)
-    key.write_text("5a" * 32 + "\n")
+    """With a key no record counts, so lease messages ask."""
+    key = write_key(world)
     world.start_broker()
-    world.urls["z"] = start_site(world).url
-    nodes = world.group(NAMES, "--key-file", str(key), "--keepalive", "2")
-    newcomer = join_quickly(world, nodes, "--key-file", str(key), "--keepalive", "600")
-    lose_disabled_member(world, [*nodes, newcomer], 0.4 * 9 * world.timing.cycle + 1.5 * 2 + 3 * world.timing.gap)
+    site = start_site(world)
+    world.urls["z"] = site.url
+    nodes = world.group(NAMES, "--key-file", key, "--keepalive", "2")
+    newcomer = join_quickly(world, nodes, "--key-file", key, "--keepalive", "2")
+    lose_disabled_member(world, [*nodes, newcomer], 0.4 * 9 * world.timing.cycle + 1.5 * 2 + 3 * world.timing.gap, site)
 
 
 @case(seconds=60, timing=TOLERANT, long_lease=True)
 def one_agent_with_ask_after_is_enough(world: World) -> None:
     """Under the profile minimal on a broker, only the setting makes a group ask."""
     world.start_broker()
-    world.urls["z"] = start_site(world).url
+    site = start_site(world)
+    world.urls["z"] = site.url
     options = (*MINIMAL, "--keepalive", "2")
     nodes = [world.node("a", *options, "--ask-after", "4"), *world.group("bc", *options)]
-    newcomer = join_quickly(world, nodes, *MINIMAL)
-    lose_disabled_member(world, [*nodes, newcomer], 4 + 1.5 * 2 + 10 * world.timing.gap)
+    newcomer = join_quickly(world, nodes, *options)
+    lose_disabled_member(world, [*nodes, newcomer], 4 + 1.5 * 2 + 10 * world.timing.gap, site)
+
+
+def stall_slow_device(world: World, *options: str) -> None:
+    """The link of a device with a long keepalive stalls. Meanwhile, another agent finds the device's record."""
+    require_virtual_clock()
+    world.start_broker()
+    subscriber, link = Subscriber(world), Proxy(world.broker.port)
+    world.stack.callback(link.close)
+    world.node("centre", *options)
+    device = world.node("device", "--keepalive", "120", "--never", "--topics", "none", *options, url=link.url)
+    subscriber.expect("join", ["centre", "device"], 30)
+    wait_until(now() + 30)
+    link.cut()
+    world.node("late", *options)
+    subscriber.expect("join", ["late"], 30)
+    wait_until(now() + 80)
+    link.heal()
+    wait_until(now() + 30)
+    subscriber.expect_nothing()
+    device.kill()
+    subscriber.expect("leave", ["device"], 30)
+
+
+@case(seconds=160, timing=DEFAULTS)
+def question_waits_for_the_members_keepalive(world: World) -> None:
+    """A stall within a device's own keepalive is no leave, although the agents have a shorter one."""
+    stall_slow_device(world)
+
+
+@case(seconds=160, timing=DEFAULTS)
+def question_with_a_key_waits_for_the_members_keepalive(world: World) -> None:
+    """The same in an encrypted group, where the keepalive comes in a packet."""
+    stall_slow_device(world, "--key-file", write_key(world))
 
 
 @case(seconds=40, timing=STEADY)
