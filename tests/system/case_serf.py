@@ -25,6 +25,7 @@ BEACONS_A_SLOT = 1.1
 DOWN, BACK = 2.0, 2.0  # link-down after the agent's end, link-up after its return
 MISSED = 12.0  # an agent that is killed is failed after 5 to 9 s, and said to be a second later
 TOLD = 5.0  # a tag
+RESTORE = 12.0  # the wait for a tag that a living agent has dropped
 
 
 def start_agents(world: World, names: str, hosts: Sequence[Host] = ()) -> Cluster:
@@ -130,7 +131,7 @@ def members_serf(world: World) -> None:
     killed = nodes[1].kill()
     check("b" in cluster.agents["c"].presences(), "who has removed the tag of one that was killed?")
     cluster.agents["b"].remove_presence("b")
-    told = await_said(world, [nodes[0], nodes[2]], "leave", "lost", "b", killed, TOLD)
+    told = await_said(world, [nodes[0], nodes[2]], "leave", "lost", "b", killed, RESTORE + TOLD)
     world.note(f"lost {told - killed:.1f} s after its tag")
     bring_back(world, "b", killed)
     ended = nodes[0].terminate()

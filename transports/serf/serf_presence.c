@@ -216,8 +216,13 @@ static void set_tag(struct serf_presence *p)
 static void on_due(uv_timer_t *timer)
 {
     struct serf_presence *p = timer->data;
-    p->is_due = true;
-    request_members(p);
+    // A repetition takes no further room, and so needs no new list.
+    if (p->sets_left < SETS && p->tagging == 0) {
+        set_tag(p);
+    } else {
+        p->is_due = true;
+        request_members(p);
+    }
 }
 
 static void set_tag_after(struct serf_presence *p, uint64_t delay_ms)
