@@ -614,10 +614,10 @@ START_TEST(member_that_has_not_responded_is_asked_once)
     trial.muted_node = add();
     trial.muted_type = MESSAGE_RELEASE;
     start(19);
-    run_s(4);
+    run_s(7); // until just before the roll call ends
     trial.muted_node = -1;
     trial.questions = 0;
-    run_s(ROLL_CALL_S - 4);
+    run_s(ROLL_CALL_S - 7);
     ck_assert_int_ge(trial.questions, 1);
     cut_power(19);
     await_leaves(19, 19, manual_s[UDP_MINIMAL][1]);

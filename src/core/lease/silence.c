@@ -16,6 +16,7 @@ enum {
     ROUND_TRIP_GAPS = 2,
     ROLL_CALL_GAPS = 4,     // between two responses of one node to roll calls
     QUESTIONS_PER_GAP = 32, // of one node, however many members are silent
+    SEARCH_CYCLES = 12,     // in each of which a member that has expired is asked again
 };
 
 void silence_init(struct engine *e)
@@ -68,6 +69,25 @@ bool silence_is_asked(const struct node *node)
     return node->inquiry.count > 0 && node->inquiry.alive_ns == alive_ns(node);
 }
 
+// Whether the node has left in a way that a blackout explains, and would not soon send unasked.
+static bool is_sought(const struct engine *e, const struct node *node)
+{
+    if (node->member || node->is_leave_tentative || !node->gone || node->has_left) {
+        return false;
+    }
+    if (!node->can_respond || !liveness_may_respond(e)) {
+        return false;
+    }
+    if (e->now_ns > node->gone_ns + (SEARCH_CYCLES + 1) * e->params.cycle_ns) {
+        return false;
+    }
+    // Serf reports the failure of a host, but its return makes no node a member (rule H1).
+    if (e->config.has_ghosts && !node->timed_out) {
+        return node->promised_ms == 0;
+    }
+    return silence_is_asked(node) && node->inquiry.count >= SILENCE_QUESTIONS;
+}
+
 void silence_restart(struct engine *e)
 {
     e->silence.since_ns = e->now_ns;
@@ -87,11 +107,12 @@ void silence_restart(struct engine *e)
 static void count_question(struct engine *e, struct node *node, struct name asker)
 {
     struct member_inquiry *inquiry = inquiry_of(node);
-    if (inquiry->count >= SILENCE_QUESTIONS) {
+    if (is_sought(e, node)) {
+        inquiry->asked_ns = e->now_ns;
+    } else if (inquiry->count >= SILENCE_QUESTIONS) {
         return;
-    }
-    // Questions that several nodes ask at about the same time count as one.
-    if (inquiry->count == 0 || e->now_ns - inquiry->asked_ns >= round_ns(e, node) / 2) {
+    } else if (inquiry->count == 0 || e->now_ns - inquiry->asked_ns >= round_ns(e, node) / 2) {
+        // Questions that several nodes ask at about the same time count as one.
         inquiry->count++;
         inquiry->asked_ns = e->now_ns;
     }
@@ -117,13 +138,25 @@ static bool has_heartbeats(const struct engine *e)
     return e->config.has_ghosts || e->liveness.promised_ms * NS_PER_MS <= e->params.cycle_ns;
 }
 
+// Whether a lease message directly follows this node's `init`, so that the node is asked even if it
+// dies at once. A broker may be busy with a mass start (invariant I18).
+static bool shows_ability_at_once(const struct engine *e)
+{
+    return e->config.lacks_presence && e->config.lease_ns == 0;
+}
+
 // A node also shows that it can respond after its own `init`, and when it is no longer ready.
 static bool owes_response(const struct engine *e)
 {
     if (!is_ready(e) && e->liveness.sent_ns < e->vers.last_end_ns) {
         return true;
     }
-    return e->liveness.sent_ns <= later(e->silence.called_ns, e->join.listen_start_ns);
+    // The message that directly follows the `init` may overtake it, and then shows nothing.
+    int64_t joined_ns = e->join.listen_start_ns;
+    if (shows_ability_at_once(e)) {
+        joined_ns += e->params.gap_ns;
+    }
+    return e->liveness.sent_ns <= later(e->silence.called_ns, joined_ns);
 }
 
 // The response waits for a turn, so that a mass start gets its turn holder first (invariant I18).
@@ -132,10 +165,13 @@ void silence_schedule_response(struct engine *e)
     if (!e->config.asking.has_roll_call || e->silence.response_ns != NEVER) {
         return;
     }
-    if (!e->join.has_joined || e->join.phase != PHASE_RUNNING || has_heartbeats(e)) {
+    if (!e->join.has_joined || has_heartbeats(e)) {
         return;
     }
-    if (owes_response(e)) {
+    bool has_sent = e->liveness.sent_ns >= e->join.listen_start_ns;
+    if (shows_ability_at_once(e) && !has_sent && e->join.init_ns == NEVER) {
+        e->silence.response_ns = e->now_ns;
+    } else if (e->join.phase == PHASE_RUNNING && owes_response(e)) {
         e->silence.response_ns = later(e->now_ns + random_delay_ns(e),
                                        e->liveness.sent_ns + ROLL_CALL_GAPS * e->params.gap_ns);
     }
@@ -274,9 +310,25 @@ static int64_t plan_ns(const struct engine *e, const struct node *node)
     return inquiry->asked_ns + round_ns(e, node) * 9 / 4 + random_up_to_ns(e, round_ns(e, node));
 }
 
+// Returns when a node that has left is asked again. The last asker goes on, if it can.
+static int64_t search_ns(const struct engine *e, const struct node *node)
+{
+    int64_t at_ns = later(node->inquiry.asked_ns, node->gone_ns) + e->params.cycle_ns;
+    if (node->inquiry.is_own) {
+        return at_ns;
+    }
+    return at_ns + 2 * e->params.gap_ns + random_up_to_ns(e, e->params.cycle_ns / 2);
+}
+
 // Returns when something is due for the node, or NEVER.
 static int64_t review(const struct engine *e, struct node *node, int64_t after_ns)
 {
+    if (is_sought(e, node)) {
+        if (inquiry_of(node)->due_ns == 0) {
+            node->inquiry.due_ns = search_ns(e, node);
+        }
+        return node->inquiry.due_ns;
+    }
     if (!is_watched(node)) {
         end_inquiry(node);
         return NEVER;
@@ -307,6 +359,10 @@ static void choose_target(struct engine *e, node_id id)
 static bool pursue(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
+    if (is_sought(e, node)) {
+        choose_target(e, id);
+        return true;
+    }
     // With a record, the questions of rule H4 decide, since every release counts and answers those.
     // They come second, because a bridge that does not pass them would cost a living member.
     if (node->inquiry.count > 0 && doubt_has_record(e, node)) {
@@ -314,7 +370,7 @@ static bool pursue(struct engine *e, node_id id, struct effects *fx)
         node->inquiry.due_ns = e->now_ns + ROUND_TRIP_GAPS * e->params.gap_ns;
         check_by(e, node->inquiry.due_ns);
     } else if (node->inquiry.count >= SILENCE_QUESTIONS) {
-        end_inquiry(node);
+        node->inquiry.due_ns = 0;
         failure_detector_timed_out(e, id, fx);
         return false;
     } else if (liveness_may_respond(e)) {

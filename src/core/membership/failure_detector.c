@@ -128,6 +128,9 @@ void failure_detector_gone(struct engine *e, const struct peer *peer, struct eff
         return;
     }
     note_gone(e, id, MEMBER_LOST, fx);
+#if CORE_HAS_LEASE
+    e->suspicions += e->config.has_ghosts; // the host may return (rule H6)
+#endif
 }
 
 // Marks the node as alive, overriding earlier reports.
