@@ -201,14 +201,20 @@ void network_update_presence(struct world *w, int index)
     }
 }
 
+static int64_t tolerated_silence_ns(const struct world *w, const struct member *member)
+{
+    return member->silence_ns > 0 ? member->silence_ns : w->config.hints.silence_ns;
+}
+
 void network_schedule_check(struct world *w, int index)
 {
-    if (w->nodes[index].cut != w->nodes[index].frozen) {
-        w->nodes[index].silent_ns = w->now_ns;
+    struct member *member = &w->nodes[index];
+    if (member->cut + member->frozen + member->stalled == 1) {
+        member->silent_ns = w->now_ns;
     }
     if (has_presence(w)) {
         event_heap_push(&w->queue,
-                        (struct heap_entry){.at_ns = w->now_ns + w->config.hints.silence_ns,
+                        (struct heap_entry){.at_ns = w->now_ns + tolerated_silence_ns(w, member),
                                             .node = (uint32_t)index,
                                             .incarnation = INCARNATION_CHECK});
     }
@@ -218,8 +224,9 @@ void network_check_silence(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
     const struct presence_model *hints = &w->config.hints;
-    bool has_resumed = hints->restarts_timeout && w->now_ns - member->silent_ns < hints->silence_ns;
-    if ((member->cut || member->frozen) && !has_resumed) {
+    bool has_resumed =
+        hints->restarts_timeout && w->now_ns - member->silent_ns < tolerated_silence_ns(w, member);
+    if ((member->cut || member->frozen || member->stalled) && !has_resumed) {
         member->dropped = true;
     }
     network_update_presence(w, index);

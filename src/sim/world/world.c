@@ -47,6 +47,26 @@ int64_t world_local_ns(const struct world *w, int node)
     return local_ns(&w->nodes[node], w->now_ns);
 }
 
+// --- Waiting packets -----------------------------------------------------------------------------
+
+// Takes over the caller's reference.
+static void enqueue(struct packet_queue *queue, struct sim_packet *packet)
+{
+    if (queue->count == queue->capacity) {
+        queue->capacity = queue->capacity * 2 + 16;
+        queue->items = xreallocarray(queue->items, queue->capacity, sizeof *queue->items);
+    }
+    queue->items[queue->count++] = packet;
+}
+
+static void clear_queue(struct packet_queue *queue)
+{
+    for (size_t i = 0; i < queue->count; i++) {
+        sim_packet_unref(queue->items[i]);
+    }
+    queue->count = 0;
+}
+
 // --- Steps -------------------------------------------------------------------------------------
 
 static void arm_timer(struct world *w, int index)
@@ -77,7 +97,8 @@ static void step(struct world *w, int index, struct input input);
 static void deliver_ack(struct world *w, int index, int64_t sent_ns)
 {
     const struct member *member = &w->nodes[index];
-    if (w->config.lease_ns > 0 && !member->cut && !member->send_only && member->up) {
+    bool receives = member->up && !member->cut && !member->stalled && !member->send_only;
+    if (w->config.lease_ns > 0 && receives && !member->is_catching_up) {
         step(w, index, (struct input){.type = INPUT_ACK, .sent_ns = sent_ns});
     }
 }
@@ -133,10 +154,32 @@ static void track_index(struct world *w, int index, const struct event *event)
     }
 }
 
+static void ask(struct world *w, int index, const struct question *question)
+{
+    struct member *member = &w->nodes[index];
+    if (!member->stalled) {
+        sim_records_ask(w, index, question);
+        return;
+    }
+    for (uint32_t i = 0; i < question->count; i++) {
+        enqueue(&member->unsent, sim_packet_new_question(question->names[i]));
+    }
+}
+
+// Passes on the keepalive in a presence record, as the library does.
+static void report_keepalive(struct world *w, int index, struct name name)
+{
+    int about = world_find(w, name);
+    if (about >= 0 && w->nodes[about].keepalive_ns > 0) {
+        uint16_t seconds = (uint16_t)(w->nodes[about].keepalive_ns / NS_PER_S);
+        step(w, index, (struct input){.type = INPUT_PEER_KEEPALIVE, .keepalive = {name, seconds}});
+    }
+}
+
 static void apply_effect(struct world *w, int index, const struct effect *effect, bool *needs_ack,
                          bool *is_requested)
 {
-    const struct member *member = &w->nodes[index];
+    struct member *member = &w->nodes[index];
     if (effect->type == EFFECT_SEND && w->config.withholds != NULL &&
         w->config.withholds(w->config.watch_context, index, &effect->send)) {
         return;
@@ -146,6 +189,8 @@ static void apply_effect(struct world *w, int index, const struct effect *effect
     case EFFECT_SEND:
         if (w->config.links > 0) {
             sim_bond_send(w, index, &effect->send);
+        } else if (member->stalled) {
+            enqueue(&member->unsent, sim_packet_new(&effect->send));
         } else if (member->up && !member->cut) {
             network_broadcast(w, index, member->partition, &effect->send);
         }
@@ -158,7 +203,7 @@ static void apply_effect(struct world *w, int index, const struct effect *effect
         track_index(w, index, &effect->event);
         break;
     case EFFECT_QUESTION:
-        sim_records_ask(w, index, &effect->question);
+        ask(w, index, &effect->question);
         break;
     case EFFECT_WITNESS:
         sim_witness_act(w, index, effect->witness);
@@ -175,6 +220,12 @@ static void step(struct world *w, int index, struct input input)
     struct effects *effects = &w->effects;
     bool needs_ack = false, is_requested = false;
     assert(!member->frozen);
+    if (input.type == INPUT_PEER_PRESENT && w->config.has_ghosts) {
+        return;
+    }
+    if (input.type == INPUT_PEER_PRESENT) {
+        report_keepalive(w, index, input.peer.name);
+    }
     input.now_ns = local_ns(member, w->now_ns);
     engine_step(member->engine, &input, effects);
     for (uint32_t i = 0; i < effects->count; i++) {
@@ -214,7 +265,8 @@ static void raise_link(struct world *w, int index)
 static void reconnect_if_dropped(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
-    if (member->dropped && member->engine != NULL && !member->cut && !member->frozen) {
+    if (member->dropped && member->engine != NULL && !member->cut && !member->frozen &&
+        !member->stalled) {
         world_link(w, index, false);
         world_link(w, index, true);
     }
@@ -261,22 +313,16 @@ struct world *world_new(const struct world_config *config)
     return w;
 }
 
-static void clear_waiting(struct member *member)
-{
-    for (size_t i = 0; i < member->waiting_count; i++) {
-        sim_packet_unref(member->waiting[i]);
-    }
-    member->waiting_count = 0;
-}
-
 void world_free(struct world *w)
 {
     while (w->queue.count > 0) {
         sim_packet_unref(event_heap_pop(&w->queue).packet);
     }
     for (int i = 0; i < w->count; i++) {
-        clear_waiting(&w->nodes[i]);
-        xfree(w->nodes[i].waiting);
+        clear_queue(&w->nodes[i].waiting);
+        clear_queue(&w->nodes[i].unsent);
+        xfree(w->nodes[i].waiting.items);
+        xfree(w->nodes[i].unsent.items);
         xfree(w->nodes[i].notified);
         xfree(w->nodes[i].memory);
     }
@@ -332,6 +378,12 @@ void world_set_ask_after(struct world *w, int index, int64_t ask_after_ns)
     w->nodes[index].ask_after_ns = ask_after_ns;
 }
 
+void world_set_keepalive(struct world *w, int index, int64_t keepalive_ns, int64_t silence_ns)
+{
+    w->nodes[index].keepalive_ns = keepalive_ns;
+    w->nodes[index].silence_ns = silence_ns;
+}
+
 void world_set_firmware(struct world *w, int index)
 {
     w->nodes[index].is_firmware = true;
@@ -362,17 +414,21 @@ static void begin_incarnation(struct member *member)
 {
     member->incarnation++;
     member->timer_ns = NEVER;
-    member->frozen = member->has_index = false;
-    clear_waiting(member);
+    member->frozen = member->stalled = member->has_index = false;
+    clear_queue(&member->waiting);
+    clear_queue(&member->unsent);
 }
 
 struct link_kind world_link_kind(const struct world *w, int index)
 {
-    return (struct link_kind){.has_broker = w->config.hints.given && w->config.lease_ns > 0,
-                              .lacks_presence =
-                                  !w->config.hints.given && !w->config.manual_presence,
-                              .saves_traffic = w->nodes[index].is_minimal,
-                              .keepalive_ns = w->config.lease_ns};
+    const struct member *member = &w->nodes[index];
+    bool has_server = w->config.hints.given && w->config.lease_ns > 0;
+    return (struct link_kind){
+        .has_broker = has_server && !w->config.has_ghosts,
+        .has_ghosts = w->config.has_ghosts,
+        .lacks_presence = !w->config.hints.given && !w->config.manual_presence,
+        .saves_traffic = member->is_minimal || w->config.is_metered,
+        .keepalive_ns = member->keepalive_ns > 0 ? member->keepalive_ns : w->config.lease_ns};
 }
 
 void world_start(struct world *w, int index)
@@ -391,10 +447,11 @@ void world_start(struct world *w, int index)
         .params = member->params,
         .enabled = member->enabled,
         .value = value_of(member),
-        .lease_ns = needs_acks ? w->config.lease_ns : 0,
+        .lease_ns = needs_acks ? kind.keepalive_ns : 0,
         .echoes = w->config.echoes,
         .lingers = w->config.records != RECORDS_NONE,
         .lacks_presence = kind.lacks_presence,
+        .has_ghosts = kind.has_ghosts,
         .asking = silence_policy(&kind, member->ask_after_ns),
         .takeover = w->config.takeover,
         .steady_lease_ns = w->config.steady_lease_ns > 0 ? w->config.steady_lease_ns : 1,
@@ -455,18 +512,18 @@ static bool has_overslept(const struct world *w, const struct member *member)
 void world_thaw(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
-    size_t count = member->waiting_count, timer_at = (size_t)prng_below(&w->prng, 2) * count;
+    size_t count = member->waiting.count, timer_at = (size_t)prng_below(&w->prng, 2) * count;
     timer_at = has_overslept(w, member) ? timer_at : count;
     member->frozen = false;
-    member->waiting_count = 0;
+    member->waiting.count = 0;
     emit(w, WORLD_THAWED, index, NULL);
     for (size_t i = 0; i <= count; i++) {
         if (i == timer_at) {
             step(w, index, (struct input){.type = INPUT_TIMER});
         }
         if (i < count) {
-            read_packet(w, index, member->waiting[i]);
-            sim_packet_unref(member->waiting[i]);
+            read_packet(w, index, member->waiting.items[i]);
+            sim_packet_unref(member->waiting.items[i]);
         }
     }
     reconnect_if_dropped(w, index);
@@ -480,6 +537,43 @@ void world_cut(struct world *w, int index, bool cut)
         network_schedule_check(w, index);
     } else {
         reconnect_if_dropped(w, index);
+    }
+}
+
+static void end_stall(struct world *w, int index)
+{
+    struct member *member = &w->nodes[index];
+    for (size_t i = 0; i < member->unsent.count; i++) {
+        const struct input sent = sim_packet_input(member->unsent.items[i]);
+        if (sent.type == INPUT_MESSAGE) {
+            network_broadcast(w, index, member->partition, sent.message);
+        } else {
+            sim_records_ask(w, index, &(struct question){1, {sent.name}});
+        }
+    }
+    clear_queue(&member->unsent);
+    // The acknowledgements come behind the packets that the broker has queued.
+    const int64_t sent_ns = local_ns(member, w->now_ns);
+    member->is_catching_up = true;
+    for (size_t i = 0; i < member->waiting.count; i++) {
+        read_packet(w, index, member->waiting.items[i]);
+    }
+    member->is_catching_up = false;
+    clear_queue(&member->waiting);
+    deliver_ack(w, index, sent_ns);
+}
+
+void world_stall(struct world *w, int index, bool stalls)
+{
+    struct member *member = &w->nodes[index];
+    assert(!member->frozen);
+    member->stalled = stalls;
+    if (stalls) {
+        network_schedule_check(w, index);
+    } else if (member->dropped) {
+        reconnect_if_dropped(w, index);
+    } else {
+        end_stall(w, index);
     }
 }
 
@@ -601,16 +695,6 @@ void world_inject(struct world *w, const struct message *message)
 
 // --- Event loop ----------------------------------------------------------------------------------
 
-static void defer_packet(struct member *member, struct sim_packet *packet)
-{
-    if (member->waiting_count == member->waiting_capacity) {
-        member->waiting_capacity = member->waiting_capacity * 2 + 16;
-        member->waiting =
-            xreallocarray(member->waiting, member->waiting_capacity, sizeof *member->waiting);
-    }
-    member->waiting[member->waiting_count++] = sim_packet_ref(packet);
-}
-
 // Delivers the application's report that it has stopped working on its old shard. The report is
 // dropped if the application is frozen, has a shard again, or has lost another one since.
 static void report_drained(struct world *w, int index, uint64_t drain_id)
@@ -626,8 +710,8 @@ static void receive(struct world *w, int index, struct sim_packet *packet)
     struct member *member = &w->nodes[index];
     if (sim_packet_drain_id(packet) > 0) {
         report_drained(w, index, sim_packet_drain_id(packet));
-    } else if (member->frozen && !member->send_only) {
-        defer_packet(member, packet);
+    } else if ((member->frozen || member->stalled) && !member->send_only) {
+        enqueue(&member->waiting, sim_packet_ref(packet));
     } else if (!member->cut && !member->send_only) {
         read_packet(w, index, packet);
     }

@@ -120,6 +120,8 @@ struct world_config {
     bool echoes;      // senders receive their own messages
     struct presence_model hints;
     enum records records;   // needs `hints`
+    bool has_ghosts;        // as on Serf, `hints` report only that a node is gone (rule H1)
+    bool is_metered;        // the nodes have that profile's default of `ask-after` (rule H6)
     bool denies_questions;  // the broker drops questions about records (rule H4)
     bool manual_presence;   // world_notify_presence() may be called
     enum takeover takeover; // when a node may take over from a leader that is gone (rule H2)
@@ -163,6 +165,9 @@ void world_restart_broker(struct world *world, bool sends_wills, bool keeps_reco
 void world_freeze(struct world *world, int node);
 void world_thaw(struct world *world, int node);
 void world_cut(struct world *world, int node, bool cut);
+// Stalls the node's connection in both directions. The node runs on, and is not notified. All
+// packets pass when the stall ends, unless the broker has dropped the connection by then.
+void world_stall(struct world *world, int node, bool stalls);
 // Makes a node send-only: it receives nothing, not even presence notifications, but its messages
 // are delivered.
 void world_set_send_only(struct world *world, int node, bool send_only);
@@ -189,6 +194,9 @@ void world_set_initial_params(struct world *world, int node, const struct params
 void world_set_minimal(struct world *world, int node, bool is_minimal);
 // Sets the node's `ask-after` from its next start on: 0 for the default, or NEVER (rule H6).
 void world_set_ask_after(struct world *world, int node, int64_t ask_after_ns);
+// Gives the node a keepalive of its own from its next start on, which its presence record has.
+// `silence_ns` replaces that of the presence model for this node.
+void world_set_keepalive(struct world *world, int node, int64_t keepalive_ns, int64_t silence_ns);
 // Makes the node a firmware core from its next start on, which uses only the main channel.
 void world_set_firmware(struct world *world, int node);
 // Puts the node behind a bridge that passes no questions about records to it (rule H4).

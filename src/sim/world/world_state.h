@@ -42,6 +42,12 @@ struct known_record {
     bool is_outdated; // it is from an earlier connection
 };
 
+// Packets that wait, oldest first.
+struct packet_queue {
+    struct sim_packet **items;
+    size_t count, capacity;
+};
+
 struct member {
     char name[NAME_MAX_BYTES + 1];
     uint64_t nonce;
@@ -58,15 +64,17 @@ struct member {
     struct preference preference;
     struct params params; // used at the next start
     int64_t ask_after_ns;
+    int64_t keepalive_ns, silence_ns; // 0: those of the world
     bool is_minimal, is_firmware, misses_questions, has_index;
     uint64_t drain_id; // how often the node has lost its shard index (rule S4)
-    bool enabled, frozen, cut, send_only, up;
+    bool enabled, frozen, cut, stalled, send_only, up;
     int partition, part;
     int skew_ppm;
     uint32_t incarnation;        // counts restarts; packets sent before a restart are dropped
     int64_t timer_ns;            // when the node's earliest queued timer fires, or NEVER
-    struct sim_packet **waiting; // packets that arrived while frozen
-    size_t waiting_count, waiting_capacity;
+    struct packet_queue waiting; // packets that arrived while frozen or stalled
+    struct packet_queue unsent;  // messages and questions of a stalled node
+    bool is_catching_up;         // the node is reading `waiting` after a stall
     struct member_link links[BOND_MAX];
     struct bond_rules bond;
     int voters; // used at the next start
