@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The pages that set up presence, from their first command to their last. The agents have the default times."""
 
+import json
 import os
 import re
 import shutil
@@ -112,14 +113,16 @@ def page_of_serf(world: World) -> None:
     world.start_broker()
     gossip = {name: f"127.0.0.1:{free_port()}" for name in ("host1", "host2", "bystander")}
     key = subprocess.check_output(["serf", "keygen"], text=True).strip()
-    places = {**broker_places(world.broker.port), **{f'"{name}"': f'"{at}"' for name, at in gossip.items()}}
+    places = {**broker_places(world.broker.port), "host1 host2": f"{gossip['host1']} {gossip['host2']}"}
     places |= {'"KEY"': f'"{key}"', "/usr/local/bin/handler": "printenv SERF_USER_EVENT >>filtered"}
     hosts, agents = [], []
     for name, address in gossip.items():
         rpc = f"127.0.0.1:{free_port()}"
-        host = TypedHost(world, name, {**places, "serf://127.0.0.1": f"serf://{rpc}"})
+        host = TypedHost(world, name, {**places, "serf://127.0.0.1": f"serf://{rpc}", "$(hostname)": address})
         hosts.append(host)
         host.run(manual.block("serf-config"))
+        joined = json.loads(host.run("cat /etc/serf/serf.json"))["retry_join"]
+        check(joined == [gossip[other] for other in ("host1", "host2") if other != name], f"{name} joins {joined}")
         options = f"-config-dir=/etc/serf -node={name} -bind={address} -rpc-addr={rpc}"
         host.write("etc/serf/handlers.json", manual.block("serf-handler"))
         if name == "bystander":  # it has no node, since one that stops beside such a handler can crash Serf
