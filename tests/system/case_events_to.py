@@ -7,6 +7,7 @@ import manual
 from cases import case
 from clock import check, now, require_virtual_clock, wait_until
 from mqtt import Tap
+from reloading import Agent, quoted
 from subscriber import Subscriber, stored_agent
 from typed_host import TypedHost, broker_places
 from world import DEFAULTS, World
@@ -144,3 +145,23 @@ def home_assistant_needs_no_will(world: World) -> None:
         node.terminate()
         node.wait(5)
     world.wait("cleared presence", 5, lambda: tap.on("actor/@/a")[-1].payload == tap.on("other/@/b")[-1].payload == b"")
+
+
+@case(seconds=120, timing=DEFAULTS)
+def reloaded_agent_publishes_its_own_leave_as_left(world: World) -> None:
+    """The other agent claims the leave, and the reloaded one, which is back by then, completes that claim."""
+    require_virtual_clock()
+    bus = world.url
+    broker = world.start_broker()
+    subscriber = Subscriber(world)
+    settings = {"transport": quoted(bus), "events-to": quoted(broker.url), "cycle": "10", "gap": "1.5"}
+    agents = [Agent(world, settings, name) for name in "ab"]
+    subscriber.expect("join", "ab", 30)
+    for prefer in "101":
+        wait_until(now() + 30)
+        agents[0].write({"prefer": prefer})
+        agents[0].node.left_at.append(now())
+        check(agents[0].ctl("reload").returncode == 0, "the reload has failed")
+    wait_until(now() + 30)
+    changes = [(event["member"], event["reason"]) for event in subscriber.collect()]
+    check(changes == [("a", "left"), ("a", "returned")] * 3, changes)

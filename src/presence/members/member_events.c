@@ -78,6 +78,10 @@ static void publish(struct member_register *m, const struct register_entry *entr
     } else if (row->state != NAME_UNKNOWN && name_is_joined(row->state) == is_join) {
         change.reason = row->reason;
         change.time.ms = row->since_ms;
+    } else if (!is_join && row->absences[0].left_ms > row->topic.made_ms) {
+        // The member has returned since another agent claimed its leave.
+        change.reason = row->absences[0].reason;
+        change.time.ms = row->absences[0].left_ms;
     }
     m->ops->publish(m->names.context, &change);
 }
