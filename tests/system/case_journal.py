@@ -131,6 +131,46 @@ def returning_agent_has_the_same_outages(world: World) -> None:
     await_same(2)
 
 
+@case(seconds=30, timing=TOLERANT, long_lease=True)
+def return_that_no_agent_heard_has_no_time(world: World) -> None:
+    """Three names return while the only agent is stopped. A fourth returns later, and only its outage has an end."""
+    world.start_broker()
+    options, names = (*OPTIONS, "--watch", "tasmota"), {"member", "plug", "pump", "late"}
+    topic, agent = Subscriber(world, stations=True), start_keeper(world, *options)
+
+    def await_all(state):
+        def states():
+            return {row["name"]: row["state"] for row in api.ask(agent.socket, "/v1/groups/g/names")[1]["names"]}
+
+        world.wait(f"all {state}", 30, lambda: {states().get(name) for name in names} == {state})
+
+    member = world.node("member")
+    topic.tap.publish("tele/plug/LWT", b"Online", retain=True)
+    report(topic.tap, "pump")
+    report(topic.tap, "late")
+    await_all("online")
+    member.kill()
+    topic.tap.publish("tele/plug/LWT", b"Offline", retain=True)
+    report(topic.tap, "pump", gone="lost")
+    report(topic.tap, "late", gone="lost")
+    await_all("offline")
+    agent.terminate()
+    agent.wait(10)
+    topic.tap.publish("tele/plug/LWT", b"Online", retain=True)
+    world.await_event("tag", 20, node=world.node("member"))
+    agent = start_keeper(world, *options)
+    report(topic.tap, "pump")
+    report(topic.tap, "late", running=1)
+    await_all("online")
+
+    def ends():
+        pages = {name: api.ask(agent.socket, f"/v1/groups/g/outages?name={name}")[1] for name in names}
+        return {name: [("dropped" in row, "absent" in row) for row in page["outages"]] for name, page in pages.items()}
+
+    expected = {name: [(name != "late", name == "late")] for name in names}
+    world.wait(f"the ends {expected}", 10, lambda: ends() == expected)
+
+
 @case(seconds=12, timing=TOLERANT, long_lease=True)
 def journal_survives_a_full_disk(world: World) -> None:
     """A full disk gets a warning, events and hooks go on, and the journal catches up once there is room."""

@@ -192,6 +192,21 @@ static int64_t steady_ns(const struct alert_survey *survey, int64_t wall_ms)
     return survey->times->now_ns - age_ms * NS_PER_MS;
 }
 
+// Returns when one of the row's absences has ended, or 0. If the last return has no time (rule
+// R18), it is still news from the row's join on.
+static int64_t absence_end_ms(const struct register_row *row, int index)
+{
+    const struct absence *absence = &row->absences[index];
+    if (absence->joined_ms != 0 || absence->left_ms == 0 || index > 0) {
+        return absence->joined_ms;
+    }
+    if (!name_is_joined(row->state) || row->reason != NAME_RETURNED) {
+        return 0;
+    }
+    // A station's sleeping and waking change `since_ms`.
+    return row->known_ms != 0 ? MIN(row->known_ms, row->since_ms) : row->since_ms;
+}
+
 static struct alert_sighting sight(const struct alert_survey *survey, const struct name_view *view)
 {
     struct alert_sighting sighting = {.status = status_of(survey, view),
@@ -199,13 +214,16 @@ static struct alert_sighting sight(const struct alert_survey *survey, const stru
                                       .unmuted_ns = steady_ns(survey, view->unmuted_ms)};
     for (int i = 0; i < ROW_ABSENCES && view->entry != NULL; i++) {
         const struct absence *absence = &view->entry->row.absences[i];
+        const int64_t end_ms = absence_end_ms(&view->entry->row, i);
         // Its end is unknown, or comes from a clock that was ahead.
-        if (absence->missing_ms == 0 || absence->joined_ms > survey->now_ms + REGISTER_STEP_MS) {
+        if (end_ms == 0 || end_ms > survey->now_ms + REGISTER_STEP_MS) {
             continue;
         }
+        const int64_t begin_ms =
+            absence->missing_ms != 0 ? end_ms - absence->missing_ms : MIN(absence->left_ms, end_ms);
         sighting.absences[i] = (struct alert_spell){
-            .began_ns = steady_ns(survey, absence->joined_ms - absence->missing_ms),
-            .ended_ns = steady_ns(survey, absence->joined_ms),
+            .began_ns = steady_ns(survey, begin_ms),
+            .ended_ns = steady_ns(survey, end_ms),
             .status = status_of_leave(survey, view, absence->reason == NAME_LEFT)};
     }
     return sighting;
@@ -217,8 +235,8 @@ static bool has_returned_since(const struct alert_survey *survey, const struct n
     if (view->entry == NULL || view->is_muted) {
         return false;
     }
-    const struct absence *absences = view->entry->row.absences;
-    return steady_ns(survey, MAX(absences[0].joined_ms, absences[1].joined_ms)) > since_ns;
+    const struct register_row *row = &view->entry->row;
+    return steady_ns(survey, MAX(absence_end_ms(row, 0), absence_end_ms(row, 1))) > since_ns;
 }
 
 // `recalled_ns` is the time from which on the rows may have news, or ALERT_NEVER.

@@ -388,6 +388,7 @@ const char *register_parse_report(const void *payload, size_t len, const char *o
     message->session = read_session(&r);
     message->ages.uptime_s = read_age(&r, "uptime");
     message->ages.running_s = read_age(&r, "running");
+    message->is_later = message->ages.uptime_s == 0 && message->ages.running_s == 0;
     bool is_readable = read_will(&r, message);
     read_details(&r, old_details, report);
     json_decref(r.details);
