@@ -716,13 +716,17 @@ static uint64_t shards_format_hash(void)
 
 // A mark and a field of each node follow the member list only if that field is in use, so that
 // other checkpoints keep their format. The hash that begins the shards has a longer encoding.
-enum { MINIMAL_MARK = 1, WORK_MARK, SILENCE_MARK, KEEPALIVE_MARK };
+enum { MINIMAL_MARK = 1, WORK_MARK, SILENCE_MARK, KEEPALIVE_MARK, IDLE_MARK };
+
+static const struct field idle_fields[] = {
+    ONE(struct engine, idleness.is_idle, AS_FLAG, 1, 0),
+    ONE(struct engine, idleness.has_met_program, AS_FLAG, 1, 0)};
 
 static void copy_marked(struct out *out, struct in *in, const struct nodes *nodes, uint64_t mark)
 {
     static const struct field fields[] = {
         [MINIMAL_MARK] = ONE(struct node, needs_lists, AS_FLAG, 1, 0),
-        [WORK_MARK] = ONE(struct node, work, AS_NUMBER, WORK_SOME, 0),
+        [WORK_MARK] = ONE(struct node, work, AS_NUMBER, WORK_REQUESTED, 0),
         [KEEPALIVE_MARK] = ONE(struct node, keepalive_s, AS_NUMBER, PEER_KEEPALIVE_MAX_S, 0)};
     for (uint32_t i = 0; i < nodes->count && !in->is_bad; i++) {
         copy_fields(out, in, nodes_get(nodes, nodes->order[i]), &fields[mark], 1);
@@ -771,6 +775,10 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
             copy_marked(&out, &(struct in){0}, &e->nodes, WORK_MARK);
             break;
         }
+    }
+    if (e->idleness.is_idle || e->idleness.has_met_program) {
+        put_number(&out, IDLE_MARK);
+        put_fields(&out, e, TABLE(idle_fields));
     }
     put_silence(&out, e);
     for (uint32_t i = 0; i < e->nodes.count; i++) {
@@ -822,6 +830,10 @@ struct engine *checkpoint_read(void *memory, void *shards, const uint8_t *bytes,
     }
     if (in.at != in.end && *in.at == WORK_MARK) {
         copy_marked(NULL, &in, &e->nodes, get_number(&in));
+    }
+    if (in.at != in.end && *in.at == IDLE_MARK) {
+        get_number(&in);
+        get_fields(&in, e, TABLE(idle_fields), 0);
     }
     get_silence(&in, e);
     if (in.at != in.end && *in.at == KEEPALIVE_MARK) {

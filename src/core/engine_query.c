@@ -88,13 +88,26 @@ const struct params *engine_params(const struct engine *e)
     return &e->params;
 }
 
-static bool is_observer(const struct node *node)
+static bool has_no_work(const struct node *node)
 {
 #if CORE_HAS_LEASE
-    if (node->work == WORK_NONE) {
+    return node->work == WORK_NONE && !node->preference.never;
+#else
+    (void)node;
+    return false;
+#endif
+}
+
+bool engine_is_passive(const struct engine *e)
+{
+    return has_no_work(nodes_get(&e->nodes, SELF));
+}
+
+static bool is_observer(const struct node *node)
+{
+    if (has_no_work(node)) {
         return true;
     }
-#endif
     // Only a Python node has no `vers`, no presence record and no place in the member list.
     if (!node->is_actord && !node->present && node->rank == 0) {
         return true;
@@ -113,7 +126,8 @@ bool engine_next_member(const struct engine *e, uint32_t *at, struct member_stat
                                             .heard_ns = node->last_message_ns,
                                             .back_by_ns = node->is_away ? node->back_by_ns : 0,
                                             .is_unready = node->ready == READY_NO,
-                                            .is_observer = is_observer(node)};
+                                            .is_observer = is_observer(node),
+                                            .is_passive = has_no_work(node)};
             return true;
         }
     }

@@ -22,6 +22,10 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
                          .numbers = {"incarnation"},
                          .bytes = "node",
                          .is_name = true},
+    [INPUT_PEER_MISSING] = {.input = "missing",
+                            .numbers = {"incarnation"},
+                            .bytes = "node",
+                            .is_name = true},
     [INPUT_PEER_PRESENT] = {.input = "here",
                             .numbers = {"incarnation"},
                             .bytes = "node",
@@ -45,6 +49,7 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_RETAIN] = {.input = "retain", .numbers = {"retains"}},
     [INPUT_HEALTH] = {.input = "health", .numbers = {"healthy"}},
     [INPUT_WORK] = {.input = "work", .numbers = {"has_work"}},
+    [INPUT_PREFERENCE] = {.input = "preference", .numbers = {"prefer", "never", "preempt"}},
     [INPUT_VOLUNTEER] = {.input = "volunteer"},
     [INPUT_GROUPS] = {.input = "groups", .numbers = {"others"}},
     [INPUT_WITNESS_UP] = {.input = "witness-up"},
@@ -117,6 +122,7 @@ struct record_input record_input_from(const struct input *input,
         store_params(&recorded, input->params);
         break;
     case INPUT_PEER_GONE:
+    case INPUT_PEER_MISSING:
     case INPUT_PEER_PRESENT:
         recorded.numbers[0] = (int64_t)input->peer.incarnation;
         store_name(&recorded, input->peer.name);
@@ -129,6 +135,11 @@ struct record_input record_input_from(const struct input *input,
     case INPUT_HAND_OVER_TURN:
     case INPUT_HAND_OVER_STEADY:
         store_name(&recorded, input->name);
+        break;
+    case INPUT_PREFERENCE:
+        recorded.numbers[0] = input->preference.prefer;
+        recorded.numbers[1] = input->preference.never;
+        recorded.numbers[2] = input->preference.preempt;
         break;
     case INPUT_AWAY:
         recorded.numbers[0] = input->span_ns;
@@ -217,6 +228,14 @@ static const char *read_shards(const struct record_input *recorded, struct input
     return is_allowed ? NULL : "the layout or the count of shards is out of range";
 }
 
+static const char *read_preference(const struct record_input *recorded, struct input *input)
+{
+    const int64_t *numbers = recorded->numbers;
+    input->preference = (struct preference){
+        .prefer = (uint8_t)numbers[0], .never = numbers[1] != 0, .preempt = numbers[2] != 0};
+    return numbers[0] >= 0 && numbers[0] <= PREFER_MAX ? NULL : "prefer must be 0 to 100";
+}
+
 static const char *read_value(const struct record_input *recorded, struct input *input)
 {
     input->value = (struct value){recorded->bytes, recorded->len};
@@ -271,6 +290,7 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_PARAMS:
         return read_params(recorded, buffer, input);
     case INPUT_PEER_GONE:
+    case INPUT_PEER_MISSING:
     case INPUT_PEER_PRESENT:
         input->peer.incarnation = (uint64_t)recorded->numbers[0];
         return read_name(recorded, &input->peer.name);
@@ -292,9 +312,12 @@ const char *record_input_restore(const struct record_input *recorded,
         return read_number(recorded, -EPOCH_MAX, EPOCH_MAX, input);
     case INPUT_EPOCH:
         return read_number(recorded, 0, EPOCH_MAX, input);
+    case INPUT_WORK:
+        return read_number(recorded, 0, ROLE_USE_IDLE, input);
+    case INPUT_PREFERENCE:
+        return read_preference(recorded, input);
     case INPUT_RETAIN:
     case INPUT_HEALTH:
-    case INPUT_WORK:
     case INPUT_SERVING:
         return read_number(recorded, 0, 1, input);
     case INPUT_WITNESS_PROBE:

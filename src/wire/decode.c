@@ -440,13 +440,13 @@ static bool has_possible_shards(const struct message *m)
 }
 
 // Reads the value of a lease-related key, and skips the value of any other key. On the main
-// channel, only `epoch` and `voters` are read.
+// channel, only `epoch`, `voters`, `passive` and `work` are read.
 static enum drop read_lease_key(struct reader *r, enum key key, bool is_view_channel,
                                 struct message *m)
 {
     struct lease_fields *lease = &m->lease;
-    if (key == KEY_PASSIVE) {
-        return read_bool(r, &lease->passive);
+    if (key == KEY_PASSIVE || key == KEY_WORK) {
+        return read_bool(r, key == KEY_PASSIVE ? &lease->passive : &lease->work);
     }
     if (key == KEY_VOTERS) {
         return read_uint32(r, 1, UINT32_MAX, &lease->voters);

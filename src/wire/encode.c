@@ -278,7 +278,7 @@ static bool needs_override(const struct params *p)
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
 }
 
-enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 36 : 18 };
+enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 37 : 18 };
 
 // Lists the optional keys that the message needs, in wire order. KEY_COUNT ends the list.
 static void list_optional_keys(const struct message *m, enum key optional[OPTIONAL_KEYS_MAX + 1])
@@ -318,6 +318,7 @@ static void list_optional_keys(const struct message *m, enum key optional[OPTION
         {KEY_ALONE, is_lease && m->lease.alone},
         {KEY_BACKED, is_lease && m->lease.backed},
         {KEY_PASSIVE, m->lease.passive},
+        {KEY_WORK, m->lease.work},
         {KEY_NEXT, is_lease && m->lease.next_ms > 0},
         {KEY_ASK, is_lease && !name_is_none(m->lease.asked)},
         {KEY_VOTERS, (is_vers || is_lease) && m->lease.voters > 0},

@@ -50,6 +50,7 @@ const struct name schema_key_names[KEYS_NAMED] = {
     [KEY_ALONE] = {"alone", 5},
     [KEY_BACKED] = {"backed", 6},
     [KEY_PASSIVE] = {"passive", 7},
+    [KEY_WORK] = {"work", 4},
     [KEY_NEXT] = {"next", 4},
     [KEY_ASK] = {"ask", 3},
     [KEY_VOTERS] = {"voters", 6},

@@ -53,6 +53,7 @@ enum key {
     KEY_ALONE,
     KEY_BACKED,
     KEY_PASSIVE,
+    KEY_WORK,
     KEY_NEXT,
     KEY_ASK,
     KEY_VOTERS,

@@ -358,6 +358,12 @@ struct lease {
     bool retains; // keep renewing the lease after stepping down, until the service stops (rule L7)
 };
 
+// What decides whether an idle node is passive (rule L2).
+struct idleness {
+    bool is_idle;         // the application has ROLE_USE_IDLE
+    bool has_met_program; // some node has sent `work`
+};
+
 // The deputy that this leader's last heartbeat named (rule L11).
 struct deputy {
     node_id who;
@@ -565,6 +571,7 @@ struct engine {
     PART(shards) struct shards *shards; // NULL: this engine has no shards
     PART(doubt) struct doubts doubts;
     PART(lease) struct lease lease;
+    PART(candidates) struct idleness idleness;
     PART(deputy) struct deputy deputy;
     PART(lease_waits) struct lease_waits lease_waits;
     PART(standby) struct standby standby;

@@ -70,10 +70,11 @@ struct lease_fields {
     bool forced;
     bool confirm; // in a heartbeat: the backup leader (`deputy`) must acknowledge it
     bool offer;   // in a `release` message: the sender asks the leader to hand over to it (rule L5)
-    // In a heartbeat: the leader has only just met its first other member, or its deputy confirms
-    // its heartbeats (rule L4).
+    // In a heartbeat: the leader has only just met its first other member, or a member has
+    // confirmed a heartbeat (rule L4).
     bool alone, backed;
     bool passive; // in a heartbeat or `vers`: the sender has no work for the role (rule L2)
+    bool work;    // in a heartbeat or `vers`: the sender's program has asked for the role (rule L2)
     // In a `release`: the sender's next lease message follows within this time, or 0 (rule H5).
     uint32_t next_ms;
     struct name asked;  // an overdue member that is asked to respond; may be empty (rule H5)

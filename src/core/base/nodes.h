@@ -38,7 +38,7 @@ enum { VIEWLESS_MAX = 3 };
 #endif
 
 // Whether a node has work for the steady role (rule L2).
-enum work { WORK_UNKNOWN, WORK_NONE, WORK_SOME };
+enum work { WORK_UNKNOWN, WORK_NONE, WORK_SOME, WORK_REQUESTED };
 
 // The questions that a node has left without a response (rule H6).
 struct member_inquiry {

@@ -27,6 +27,7 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
     m->epoch = highest_epoch(e);
     m->lease.voters = voters_hash(e);
     m->lease.passive = CORE_HAS_LEASE && nodes_get(&e->nodes, SELF)->work == WORK_NONE;
+    m->lease.work = nodes_get(&e->nodes, SELF)->work == WORK_REQUESTED;
     // Tell the peers how much of this node's announced downtime is left (rule S5).
     int64_t away_ns = later(nodes_get(&e->nodes, SELF)->back_by_ns, e->now_ns) - e->now_ns;
     m->away_s = (uint32_t)((away_ns + NS_PER_S - 1) / NS_PER_S);

@@ -12,8 +12,20 @@ bool is_passive(const struct engine *e, node_id id)
     return nodes_get(&e->nodes, id)->work == WORK_NONE;
 }
 
+bool has_requested_role(const struct engine *e, node_id id)
+{
+    return nodes_get(&e->nodes, id)->work == WORK_REQUESTED;
+}
+
 // A node is not a candidate if the transport reports it as present but it has never sent a message,
 // because it may have been started in listen-only mode (rule J1).
+static bool is_able(const struct node *node)
+{
+    bool only_listens = node->present && !node->heard;
+    return node->seen && !only_listens && !node->gone && node->send_only_ns == 0 &&
+           node->ready != READY_NO && !node->preference.never;
+}
+
 bool is_lease_candidate(const struct engine *e, node_id id)
 {
     if (id == SELF) {
@@ -26,10 +38,7 @@ bool is_lease_candidate(const struct engine *e, node_id id)
     if (is_passive(e, id) && !is_passive(e, SELF)) {
         return false;
     }
-    const struct node *node = nodes_get(&e->nodes, id);
-    bool only_listens = node->present && !node->heard;
-    return node->seen && !only_listens && !node->gone && node->send_only_ns == 0 &&
-           node->ready != READY_NO && !node->preference.never;
+    return is_able(nodes_get(&e->nodes, id));
 }
 
 bool may_succeed(const struct engine *e, node_id id)
@@ -78,6 +87,16 @@ node_id best_other_candidate(const struct engine *e)
     return best_member(e, may_succeed);
 }
 
+// Idle nodes stop being passive together when the last program fails, and learn that of each other
+// only later. They keep their order, so that they do not all claim at once.
+static bool may_claim(const struct engine *e, node_id id)
+{
+    if (e->idleness.is_idle && e->idleness.has_met_program) {
+        return is_able(nodes_get(&e->nodes, id));
+    }
+    return is_lease_candidate(e, id);
+}
+
 uint32_t candidate_rank(const struct engine *e)
 {
     const struct lease_waits *waits = &e->lease_waits;
@@ -88,7 +107,7 @@ uint32_t candidate_rank(const struct engine *e)
     }
     for (uint32_t at = 0; rank < CANDIDATE_RANK_MAX && next_node(e, &at, &id);) {
         bool competes =
-            id != SELF && id != waits->leader && id != waits->resumer && is_lease_candidate(e, id);
+            id != SELF && id != waits->leader && id != waits->resumer && may_claim(e, id);
         rank += competes && (id == waits->deputy || precedes(e, id, SELF));
     }
     return rank;
@@ -111,7 +130,12 @@ int64_t preferred_joined_ns(const struct engine *e)
 
 static bool is_working_candidate(const struct engine *e, node_id id)
 {
-    return nodes_get(&e->nodes, id)->work == WORK_SOME && is_lease_candidate(e, id);
+    return nodes_get(&e->nodes, id)->work >= WORK_SOME && is_lease_candidate(e, id);
+}
+
+static bool is_program_candidate(const struct engine *e, node_id id)
+{
+    return has_requested_role(e, id) && is_lease_candidate(e, id);
 }
 
 bool must_give_way(const struct engine *e)
@@ -119,11 +143,56 @@ bool must_give_way(const struct engine *e)
     return is_passive(e, SELF) && best_member(e, is_working_candidate) != NODE_ABSENT;
 }
 
-void candidates_set_work(struct engine *e, bool has_work, struct effects *fx)
+static enum work idle_work(const struct engine *e)
 {
-    nodes_get(&e->nodes, SELF)->work = has_work ? WORK_UNKNOWN : WORK_NONE;
-    if (is_linked(e) && e->self.enabled) {
+    if (e->idleness.has_met_program && best_member(e, is_program_candidate) != NODE_ABSENT) {
+        return WORK_NONE;
+    }
+    return WORK_UNKNOWN;
+}
+
+static enum work work_of(const struct engine *e, enum role_use use)
+{
+    switch (use) {
+    case ROLE_USE_NONE:
+        return WORK_NONE;
+    case ROLE_USE_REQUESTED:
+        return WORK_REQUESTED;
+    case ROLE_USE_IDLE:
+        return idle_work(e);
+    case ROLE_USE_ORDINARY:
+        break;
+    }
+    return WORK_UNKNOWN;
+}
+
+void candidates_set_use(struct engine *e, enum role_use use, struct effects *fx)
+{
+    struct node *self = nodes_get(&e->nodes, SELF);
+    enum work before = self->work;
+    e->idleness.is_idle = use == ROLE_USE_IDLE;
+    self->work = (uint8_t)work_of(e, use);
+    if (self->work != before && is_linked(e) && e->self.enabled) {
         vers_send(e, fx);
+    }
+}
+
+void candidates_review_idleness(struct engine *e)
+{
+    struct node *self = nodes_get(&e->nodes, SELF);
+    if (!e->idleness.is_idle || self->work == idle_work(e)) {
+        return;
+    }
+    self->work = (uint8_t)idle_work(e);
+    if (is_linked(e) && e->self.enabled) {
+        vers_introduce_soon(e);
+    }
+}
+
+void candidates_announce_request(struct engine *e)
+{
+    if (is_program_candidate(e, SELF) && is_linked(e)) {
+        vers_introduce_soon(e);
     }
 }
 
@@ -132,6 +201,9 @@ void candidates_note_work(struct engine *e, node_id id, const struct message *m)
     struct node *node = nodes_get(&e->nodes, id);
     if (m->lease.passive) {
         node->work = WORK_NONE;
+    } else if (m->lease.work) {
+        node->work = WORK_REQUESTED;
+        e->idleness.has_met_program = true;
     } else {
         node->work = is_passive(e, SELF) ? WORK_SOME : WORK_UNKNOWN;
     }

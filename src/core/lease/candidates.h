@@ -31,13 +31,23 @@ int64_t preferred_joined_ns(const struct engine *e);
 // Whether the node is known to have no work for the steady role.
 bool is_passive(const struct engine *e, node_id id);
 
+// Whether the node is known to be a program that has asked for the steady role.
+bool has_requested_role(const struct engine *e, node_id id);
+
 // Whether this node is passive, and knows a candidate that has work. It then must not lead.
 bool must_give_way(const struct engine *e);
 
 // Handles INPUT_WORK.
-void candidates_set_work(struct engine *e, bool has_work, struct effects *fx);
+void candidates_set_use(struct engine *e, enum role_use use, struct effects *fx);
 
-// Records from its `vers` or heartbeat whether another member is passive.
+// Makes an idle node passive while it knows a candidate that has asked for the role, and only then.
+void candidates_review_idleness(struct engine *e);
+
+// Schedules a `vers` if this node has asked for the role, because member lists do not show that.
+void candidates_announce_request(struct engine *e);
+
+// Records from its `vers` or heartbeat whether another member is passive, or has asked for the
+// role.
 void candidates_note_work(struct engine *e, node_id id, const struct message *m);
 
 // Returns a candidate that does not use this node's voters (rule U1), or NODE_ABSENT.

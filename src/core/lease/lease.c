@@ -174,6 +174,7 @@ static void send_heartbeat(struct engine *e, struct effects *fx)
     note_renewal(e, deputy, late);
     support_describe(e, m);
     m->lease.passive = is_passive(e, SELF);
+    m->lease.work = has_requested_role(e, SELF);
     if (is_voting(e)) {
         ballots_open(e, m);
         bool is_testing = e->proof.phase == PROOF_TAKING || e->proof.phase == PROOF_HOLDING;

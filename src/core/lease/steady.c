@@ -91,6 +91,9 @@ static void follow(struct engine *e, node_id sender, const struct message *heart
         struct event *event = emit_event(fx, EVENT_STEADY_PING);
         event->who = nodes_name(&e->nodes, sender);
         event->epoch = heartbeat->epoch;
+        if (!heartbeat->lease.work) {
+            candidates_announce_request(e); // the leader may be idle, and have missed the last one
+        }
     }
 }
 
@@ -162,6 +165,7 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
         node_id sender = node_cache_intern(e, m->node);
         lease_schedule_heartbeat(e);
         standby_init_received(e);
+        candidates_announce_request(e);
         lease_waits_init_received(e, sender);
         liveness_received(e, sender, m);
         // A restart or reconnection explains the member lists that the sender owes (rule L2).
@@ -243,7 +247,7 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
     } else if (input->type == INPUT_RETAIN) {
         lease_retain(e, input->number != 0, fx);
     } else if (input->type == INPUT_WORK) {
-        candidates_set_work(e, input->number != 0, fx);
+        candidates_set_use(e, (enum role_use)input->number, fx);
     } else if (input->type == INPUT_VOLUNTEER) {
         liveness_volunteer(e);
     } else if (input->type == INPUT_GROUPS) {
@@ -330,6 +334,7 @@ void steady_due(struct engine *e, bool is_timer, struct effects *fx)
         silence_check(e, fx);
         send_sign_of_life(e, fx);
     }
+    candidates_review_idleness(e);
     lease_due(e, is_timer, fx);
     voter_due(e, is_timer, fx);
 }
