@@ -168,7 +168,8 @@ void sealed_on_input(struct link_group *handle, const struct input *input)
     struct actor *actor = actor_of(handle);
     if (actor->guard != NULL && input->type == INPUT_TIMER) {
         on_timer(actor, input);
-    } else if (actor->guard != NULL && input->type == INPUT_PEER_GONE) {
+    } else if (actor->guard != NULL &&
+               (input->type == INPUT_PEER_GONE || input->type == INPUT_PEER_MISSING)) {
         on_gone(actor, input);
     } else if (actor->guard == NULL || input->type != INPUT_PEER_PRESENT) {
         driver_on_input(handle, input);

@@ -429,6 +429,17 @@ static void on_addresses_changed(void *context)
     link_retry(link, link->peers.serial != serial);
 }
 
+// A Serf agent that has restarted lists no other member until it has joined them again, so a
+// missing tag does not show that a leader has lost its connection (rule L6).
+static enum input_type presence_input(const struct actor_link *link,
+                                      const struct peers_presence *presence)
+{
+    if (presence->here) {
+        return INPUT_PEER_PRESENT;
+    }
+    return presence->is_inferred && link->ops->ghosts ? INPUT_PEER_MISSING : INPUT_PEER_GONE;
+}
+
 static void notify_group(struct actor_link *link, struct link_group *handle,
                          const struct peers_presence *presence)
 {
@@ -443,7 +454,7 @@ static void notify_group(struct actor_link *link, struct link_group *handle,
                              .keepalive = {name_of(presence->name), keepalive_s}});
     }
     step(link, handle,
-         &(struct input){.type = presence->here ? INPUT_PEER_PRESENT : INPUT_PEER_GONE,
+         &(struct input){.type = presence_input(link, presence),
                          .now_ns = clock_boottime_ns(),
                          .peer = {name_of(presence->name), presence->incarnation}});
 }

@@ -227,7 +227,10 @@ static void remove_peer(struct peers *peers, const char *name)
     const json_t *known = json_object_get(peers->known, name);
     // The node may have restarted since a kept entry was stored.
     uint64_t incarnation = is_kept(peers, known) ? 0 : incarnation_of(known);
-    notify(peers, (struct peers_presence){.name = name, .incarnation = incarnation});
+    json_int_t link = json_integer_value(json_object_get(known, LINK_KEY));
+    bool is_inferred = known != NULL && link >= 0 && link != (json_int_t)peers->downs;
+    notify(peers, (struct peers_presence){
+                      .name = name, .incarnation = incarnation, .is_inferred = is_inferred});
     json_object_del(peers->known, name); // delete last: notify() may still read the entry
 }
 

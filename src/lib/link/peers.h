@@ -18,6 +18,7 @@ struct peers_presence {
     const char *name;
     uint64_t incarnation; // 0: unknown
     bool here;
+    bool is_inferred;  // the node is gone only in that the transport has not reported it again
     const char *group; // the group to notify; NULL: the groups listed in `about`
     // The node's metadata, which lists its groups; NULL: notify all groups.
     const struct json_t *about;
