@@ -17,7 +17,7 @@ struct actor_callbacks {
     // The steady leader has changed. `name` is "" while none is known. A stalled process learns of
     // a change late, so guard each protected action with actor_may_act(). Without this callback,
     // the program leaves the role to nodes that have work for it, until it calls actor_may_act()
-    // with ACTOR_ROLE_STEADY.
+    // with ACTOR_ROLE_STEADY. Only that call makes idle agents give way.
     void (*leader)(void *context, const char *name, bool is_self);
     // Another node has joined, or was a member already when this node joined.
     void (*join)(void *context, const char *name);
@@ -27,7 +27,8 @@ struct actor_callbacks {
     void *context;
     // Receives warnings and errors. Default: they go to standard error.
     actor_log_fn *log;
-    // As actor_link_config_set_minimal(). This node then leads only if `leader` is set.
+    // As actor_link_config_set_minimal(). This node then leads only if `leader` is set,
+    // or once it has called actor_may_act() with ACTOR_ROLE_STEADY.
     bool minimal;
     // The turn holder has changed. `name` is "" while none is known. This pointer must follow
     // `minimal`, because programs for release 0.5.0 leave the padding after that undefined.

@@ -88,7 +88,9 @@ static struct actor *start(struct membership *membership, struct actor_link_conf
         why = actor_config_why(group);
     } else {
         // A minimal node without the callback is `never` instead.
-        actor->is_passive = membership->callbacks.leader == NULL && !membership->callbacks.minimal;
+        if (membership->callbacks.leader == NULL && !membership->callbacks.minimal) {
+            actor->requests.use = ROLE_USE_NONE;
+        }
         if (actor_link_start(link) == ACTOR_OK) {
             return actor;
         }
@@ -119,7 +121,9 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
         actor_link_config_set_url(node, url != NULL ? url : "local:");
         actor_config_set_group(config, group != NULL ? group : "default");
         actor_link_config_set_minimal(node, known.minimal);
-        actor_config_set_never(config, known.minimal && known.leader == NULL);
+        if (known.leader != NULL) {
+            actor_config_set_never(config, false);
+        }
         actor_link_config_set_station(node, known.station);
         actor_link_config_set_quiet(node, known.quiet);
         actor_link_config_set_report_every(node, nanoseconds(known.report_every));

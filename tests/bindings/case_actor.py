@@ -52,6 +52,20 @@ def role_queries_open_nothing(world: World) -> None:
     one.expect("os.listdir('/proc/self/fd') == before", True)
 
 
+@case(seconds=8)
+def minimal_actor_leads_once_it_has_asked(world: World) -> None:
+    """Reading the epoch asks for nothing, and leadership() does. An explicit `never` holds, and is logged once."""
+    one = program(world, "one", "import logging, time; actor = Actor(URL, profile='minimal', **QUICK).start()")
+    one.expect("[time.sleep(0.1) or actor.epoch for _ in range(20)].count(None)", 20)
+    one.expect("actor.leadership(10).__enter__().epoch > 0", True)
+    one.expect("""
+        lines, log = [], logging.Logger("never")
+        log.addFilter(lambda record: lines.append(record.getMessage()))
+        never = Actor(URL, "other", name="n", profile="minimal", never=True, log=log, **QUICK).start()
+        leads = [time.sleep(0.1) or never.may_act(Role.STEADY) for _ in range(20)]
+        [any(leads), sum("has the setting `never`" in line for line in lines)]""", [False, 1])
+
+
 @case(seconds=2)
 def first_use_in_threads(world: World) -> None:
     """Threads that use a new actor at the same time share one link, which has the first default name."""

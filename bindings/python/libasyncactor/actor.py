@@ -243,7 +243,10 @@ class Actor:
             return 0
 
     def may_act(self, roles: Role = Role.TURN, seconds: float = 0) -> bool:
-        """Returns whether this node holds the roles for at least that long. Call it before each protected action."""
+        """Returns whether this node holds the roles for at least that long. Call it before each protected action.
+
+        With Role.STEADY it also asks for that role, as leadership() does, so that idle agents give way.
+        """
         self._idle_role.note_use()
         return bool(self._ask_roles(lib.actor_may_act, roles, nanoseconds(seconds)))
 
@@ -254,7 +257,8 @@ class Actor:
     @property
     def epoch(self) -> int | None:
         """The fencing token while this node is the steady leader, else None."""
-        return (lib.read_epoch(self._steady_epoch) or None) if self.may_act(Role.STEADY) else None
+        self._idle_role.note_use()
+        return (lib.read_epoch(self._steady_epoch) or None) if self.role & Role.STEADY else None
 
     def _name(self, getter: Any) -> str | None:
         name = ffi.new("char[65]")

@@ -49,7 +49,7 @@ class Leadership:
         with self._actor._handle as actor:  # raises unless the actor is open
             if not self._actor.link._is_started:
                 raise Error(lib.ACTOR_ESTATE, NOT_STARTED)
-            if self._actor.epoch is None:
+            if not self._actor.may_act(lib.ACTOR_ROLE_STEADY) or self._actor.epoch is None:
                 return False
             with self._actor._retaining:
                 self._actor._leaderships.add(self)

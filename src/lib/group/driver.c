@@ -506,12 +506,10 @@ static void volunteer_if_strict(struct actor *actor, int64_t now_ns)
 // actor_may_act() takes no lock, so the engine learns of that call before its next input.
 static void update_work(struct actor *actor, int64_t now_ns)
 {
-    bool is_passive = atomic_load_explicit(&actor->is_passive, memory_order_relaxed);
-    if (is_passive != actor->is_engine_passive) {
-        actor->is_engine_passive = is_passive;
-        step_with(actor,
-                  &(struct input){.type = INPUT_WORK, .now_ns = now_ns, .number = !is_passive},
-                  NULL);
+    struct input input;
+    role_requests_review(actor);
+    while (role_requests_take_input(actor, now_ns, &input)) {
+        step_with(actor, &input, NULL);
     }
 }
 
@@ -622,7 +620,8 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .get_random = next_random,
         .random_context = actor,
     };
-    to.preference.never |= link->config.is_minimal && !config->is_never_set;
+    role_requests_init(&actor->requests, config, &link->config);
+    to.preference.never |= actor->requests.awaits_request;
     for (unsigned i = 0; i < config->voters.count; i++) {
         to.voters[to.voter_count++] = name_hash(name_of(config->voters.names[i]));
     }

@@ -12,6 +12,7 @@
 #include "os/ratelimit.h"
 #include "peer_events.h"
 #include "record/recorder.h"
+#include "role_requests.h"
 #include "turn_report.h"
 
 #include <stdatomic.h>
@@ -147,9 +148,7 @@ struct actor {
     unsigned unjoined;
     uint32_t other_groups; // the number in the last INPUT_GROUPS
     bool has_volunteered;  // the engine has had INPUT_VOLUNTEER
-    // The application has no work for the steady role (rule L2). Any thread may clear this.
-    _Atomic bool is_passive;
-    bool is_engine_passive; // as last passed in INPUT_WORK
+    struct role_requests requests;
     // The names of the turn holder and of the steady leader, as last reported in events.
     char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1];
     // This node's rank among the members and the number of members, as last reported in events.
