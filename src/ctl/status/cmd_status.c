@@ -195,10 +195,14 @@ static const char *role_of(const json_t *group, const char *node)
     return leads && is_steady ? "turn, steady" : leads ? "turn" : is_steady ? "steady" : NULL;
 }
 
+// The ability concerns the steady role, so a group without that role shows none.
 static const char *ability_of(const json_t *group, const char *node)
 {
     const json_t *host;
     size_t i;
+    if (!overview_has_role(group, "steady")) {
+        return NULL;
+    }
     json_array_foreach(json_object_get(group, "hosts"), i, host)
     {
         if (string_of(host, "name") != NULL && strcmp(string_of(host, "name"), node) == 0) {

@@ -239,10 +239,13 @@ static bool has_hook(const struct group_settings *settings, enum actor_event_typ
 
 // Any reader of events may follow the turn or the index, so only a group that has a service and no
 // hook for a role is taken not to use that role.
-static json_t *describe_uses(const struct group_settings *settings, bool has_service)
+static json_t *describe_uses(const struct agent_group *group, bool has_service)
 {
-    return json_pack("{s:b, s:b}", "turn", !has_service || has_hook(settings, ACTOR_EVENT_TAG),
-                     "index", !has_service || has_hook(settings, ACTOR_EVENT_SETTLED));
+    const struct group_settings *settings = group->settings;
+    bool has_leader = !group->drained && agent_group_steady_leader(group) != NULL;
+    return json_pack("{s:b, s:b, s:b}", "turn", !has_service || has_hook(settings, ACTOR_EVENT_TAG),
+                     "index", !has_service || has_hook(settings, ACTOR_EVENT_SETTLED), "steady",
+                     has_service || has_leader || !settings->never_leads);
 }
 
 json_t *api_state_json(const struct api_state *state, const struct agent_group *group)
@@ -287,6 +290,6 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
         entry->module->api->describe(group, object);
     }
     const json_t *service = json_object_get(object, "service");
-    json_object_set_new(object, "uses", describe_uses(group->settings, json_is_object(service)));
+    json_object_set_new(object, "uses", describe_uses(group, json_is_object(service)));
     return object;
 }
