@@ -148,6 +148,7 @@ static int join_group(struct agent_group *group)
     } else if (group->retains_lease) {
         actor_retain_lease(group->actor, true);
     }
+    agent_group_update_idleness(group);
     return error;
 }
 

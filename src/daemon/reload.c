@@ -264,6 +264,7 @@ static void update_group(struct agent_group *group, const struct group_settings 
     if (!modules_reload(group, old)) {
         diagnostics_add(errors, where, "out of memory");
     }
+    agent_group_update_idleness(group);
     agent_group_set_disabled(group, DISABLED_BY_OPERATOR, settings_is_disabled(settings));
 }
 

@@ -21,6 +21,10 @@ struct fitness member_fitness(const struct verdict_member *member)
     if (member->presence != HOST_PRESENT) {
         return unable(GRAVITY_ABSENT, absences[member->presence], NULL);
     }
+    if (member->is_passive) {
+        return unable(GRAVITY_OBSERVER, "it has no work for the steady role",
+                      "start the program or the service on another host");
+    }
     if (member->is_observer) {
         return unable(GRAVITY_OBSERVER, "it is configured not to lead",
                       "set `never = false` on that host, or add a host that may lead");

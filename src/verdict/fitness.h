@@ -16,7 +16,8 @@ enum host_presence {
 struct verdict_member {
     char name[65];
     enum host_presence presence;
-    bool is_observer; // it is configured never to lead
+    bool is_observer; // it is configured never to lead, or is passive
+    bool is_passive;  // it leaves the role to members with work
     bool is_nonvoter; // an observer of a strict group
     bool is_unready;  // it is disabled or unhealthy, or its value is null
     bool is_unheard;  // the transport reports it as present, but it has sent nothing

@@ -74,6 +74,9 @@ int verdict_count_standbys(const struct facts *facts)
 // that is the default for all members, and so holds between two turns too.
 static bool uses_only_turns(const struct facts *facts)
 {
+    if (facts->members[0].is_passive) {
+        return false; // a program has asked for the role
+    }
     return facts->members[0].is_observer && (facts->has_turn_holder || facts->is_minimal);
 }
 

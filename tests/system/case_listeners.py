@@ -35,7 +35,7 @@ def listeners_give_way(world: World) -> None:
     x = start_agent(world, "x")
     await_leader(world, a, "x")
     await_verdict(world, x, "the steady leader is x")
-    y = start_agent(world, "y")
+    y = start_agent(world, "y", "--never=false")
     await_verdict(world, y, "1 standby can take over")
     x.kill()
     await_leader(world, b, "y")

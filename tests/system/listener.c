@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// listener NAME URL: a program of actor_join() without callbacks, in the group "g". It prints the
-// steady leader when that changes. After SIGUSR1 it calls actor_may_act().
+// listener NAME URL [member|minimal|station]: a program of actor_join() without callbacks, in the
+// group "g". It prints the steady leader when that changes. After SIGUSR1 it calls actor_may_act().
 #include <asyncactor/member.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,7 +14,10 @@ int main(int argc, char **argv)
     sigaddset(&signals, SIGUSR1);
     sigaddset(&signals, SIGTERM);
     sigprocmask(SIG_BLOCK, &signals, NULL);
-    struct actor *actor = argc == 3 ? actor_join(argv[2], "g", argv[1], NULL) : NULL;
+    const char *kind = argc > 3 ? argv[3] : "member";
+    const struct actor_callbacks callbacks = {.minimal = strcmp(kind, "minimal") == 0,
+                                              .station = strcmp(kind, "station") == 0};
+    struct actor *actor = argc >= 3 ? actor_join(argv[2], "g", argv[1], &callbacks) : NULL;
     while (actor != NULL) {
         int number = sigtimedwait(&signals, NULL, &(struct timespec){.tv_nsec = 50000000});
         if (number == SIGTERM) {

@@ -115,9 +115,19 @@ void agent_group_set_disabled(struct agent_group *group, enum disable_reason rea
     }
 }
 
+void agent_group_update_idleness(struct agent_group *group)
+{
+    if (group->actor == NULL || group->settings->is_strict || group->agent->settings->is_station) {
+        return;
+    }
+    actor_set_idle(group->actor, !group->retains_lease &&
+                                     settings_is_idle(group->agent->settings, group->settings));
+}
+
 void agent_group_retain_lease(struct agent_group *group)
 {
     if (!group->retains_lease && group->actor != NULL) {
+        actor_set_idle(group->actor, false);
         actor_retain_lease(group->actor, true);
     }
     group->retains_lease = true;

@@ -50,6 +50,10 @@ enum participation agent_group_participation(const struct agent_group *group);
 // From now on, when this node steps down as the steady leader, it keeps the lease until its hooks
 // and commands have stopped the service. May be called before the group is joined.
 void agent_group_retain_lease(struct agent_group *group);
+
+// Tells the library whether this agent has a use for the steady role. Call it after a join, and
+// when the settings have changed.
+void agent_group_update_idleness(struct agent_group *group);
 // Whether this node must stop its service before it leaves the group. Otherwise the next leader
 // could start the service while it still runs here.
 bool agent_group_must_stop_first(const struct agent_group *group);

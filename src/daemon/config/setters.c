@@ -154,6 +154,7 @@ const char *option_set_never(const struct option_value *value)
 {
     struct actor_config *config = value->group->config;
     value->group->never_leads = value->is_on;
+    value->group->competes = !value->is_on;
     return actor_config_set_never(config, value->is_on) == ACTOR_OK ? NULL
                                                                     : actor_config_why(config);
 }

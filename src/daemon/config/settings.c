@@ -244,24 +244,42 @@ bool settings_read(struct settings *settings, int argc, char **argv,
     return diagnostics->count == 0;
 }
 
-bool settings_has_work(const struct settings *settings)
+static bool group_has_work(const struct settings *settings, const struct group_settings *group)
 {
     const uint64_t role_events = 1U << ACTOR_EVENT_STEADY | 1U << ACTOR_EVENT_UNSTEADY;
-    for (int i = 0; i < settings->group_count; i++) {
-        const struct group_settings *group = &settings->groups[i];
-        if (raw_values_service_of(settings->raw_values, group->name) != NULL) {
+    if (raw_values_service_of(settings->raw_values, group->name) != NULL) {
+        return true;
+    }
+    if (group->shards != NULL || actor_config_voters(group->config) > 0) {
+        return true;
+    }
+    for (int i = 0; i < group->hook_count && !group->never_leads; i++) {
+        if ((group->hooks[i].events & role_events) != 0) {
             return true;
-        }
-        if (group->shards != NULL || actor_config_voters(group->config) > 0) {
-            return true;
-        }
-        for (int j = 0; j < group->hook_count && !group->never_leads; j++) {
-            if ((group->hooks[j].events & role_events) != 0) {
-                return true;
-            }
         }
     }
     return false;
+}
+
+bool settings_has_work(const struct settings *settings)
+{
+    for (int i = 0; i < settings->group_count; i++) {
+        if (group_has_work(settings, &settings->groups[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool settings_is_idle(const struct settings *settings, const struct group_settings *group)
+{
+    if (group->never_leads || group->competes || group->check_count > 0) {
+        return false;
+    }
+    if (group->preempts || actor_config_prefer(group->config) > 0) {
+        return false;
+    }
+    return !group_has_work(settings, group);
 }
 
 const struct group_settings *settings_group(const struct settings *settings, const char *name)

@@ -62,6 +62,7 @@ struct group_settings {
     int64_t away_ns;                  // how long a stopped node keeps its member index (--away)
     int64_t ask_after_ns;             // 0: not set
     bool never_leads;                 // --never
+    bool competes;                    // `never` is set to false
     bool preempts;
     bool has_states, has_summary, has_stations;
     bool waits_for_all;        // from the `service` section
@@ -137,6 +138,10 @@ bool settings_is_floating_address(const struct settings *settings, const char *i
 
 // Whether work depends on this host's roles: a service, shards, a vote or a steady leader's hook.
 bool settings_has_work(const struct settings *settings);
+
+// Whether the settings show no use for the group's steady role: no work, and no setting that
+// concerns who leads.
+bool settings_is_idle(const struct settings *settings, const struct group_settings *group);
 
 // The group of that name, or NULL.
 const struct group_settings *settings_group(const struct settings *settings, const char *name);

@@ -217,6 +217,8 @@ static void collect_self(struct collected_facts *collected, const struct agent_g
     bool is_null = actor_value(group->actor, value, sizeof value) > 0 && strcmp(value, "null") == 0;
     bool is_disabled = (group->disable_reasons & DISABLED_BY_OPERATOR) != 0;
     self->is_observer = settings->never_leads || (is_disabled && settings->is_disabled);
+    self->is_passive = actor_is_passive(group->actor);
+    self->is_observer |= self->is_passive;
     self->is_unready = is_null || !agent_group_is_enabled(group);
     facts->is_disabled = is_disabled && !settings->is_disabled;
     const struct health_check *check = agent_group_failing_check(group);
@@ -242,6 +244,7 @@ static void add_other(void *collected, const struct actor_other *other)
         host->is_unready = other->is_unready;
         host->is_unheard = other->heard_ns == 0;
         host->is_observer = other->is_observer;
+        host->is_passive = other->is_passive;
     }
 }
 

@@ -88,7 +88,8 @@ struct host_record {
     // From the membership. The verdict sets these in its copy; for the placer, the library applies
     // them, by refusing the hand-over.
     enum host_presence presence;
-    bool is_observer;   // it is configured never to lead
+    bool is_observer;   // it is configured never to lead, or is passive
+    bool is_passive;    // it leaves the role to members with work
     bool is_unready;    // it is disabled or unhealthy, or its value is null
     bool is_unheard;    // the transport reports it as present, but it has sent nothing
     bool is_unknown;    // it may have lost its record, because the group is too large

@@ -18,11 +18,12 @@
 // Describes a hindrance that a member of any group can have.
 static struct fitness as_member(const struct host_record *host, enum hindrance hindrance)
 {
-    const struct verdict_member member = {.presence = hindrance == HINDRANCE_ABSENT ? host->presence
-                                                                                    : HOST_PRESENT,
-                                          .is_observer = hindrance == HINDRANCE_OBSERVER,
-                                          .is_unready = hindrance == HINDRANCE_DISABLED,
-                                          .is_unheard = hindrance == HINDRANCE_UNHEARD};
+    const struct verdict_member member = {
+        .presence = hindrance == HINDRANCE_ABSENT ? host->presence : HOST_PRESENT,
+        .is_observer = hindrance == HINDRANCE_OBSERVER,
+        .is_passive = hindrance == HINDRANCE_OBSERVER && host->is_passive,
+        .is_unready = hindrance == HINDRANCE_DISABLED,
+        .is_unheard = hindrance == HINDRANCE_UNHEARD};
     return member_fitness(&member);
 }
 
@@ -388,6 +389,7 @@ void service_verdict_apply(struct service_facts *service, struct facts *group)
         struct verdict_member *member = &group->members[host - service->hosts];
         *member = (struct verdict_member){.presence = host->presence,
                                           .is_observer = host->is_observer,
+                                          .is_passive = host->is_passive,
                                           .is_disabled = host->condition.is_disabled};
         memcpy(member->name, host->name, sizeof member->name);
     }

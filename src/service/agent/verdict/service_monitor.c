@@ -95,6 +95,7 @@ static struct host_record host_of(const struct agent_group *group,
     // Another host that is meant to run the service is no observer, but announces its obstacle.
     if (is_self || !host.wants_service || member->is_nonvoter) {
         host.is_observer = member->is_observer;
+        host.is_passive = member->is_passive;
     }
     host.wants_service |= member->had_service;
     return host;
