@@ -150,8 +150,8 @@ def page_of_serf(world: World) -> None:
     program.may_end = True
     os.killpg(program.process.pid, signal.SIGINT)
     await_line(world, subscriber, "leave.*member.: *.program")
-    first.run(manual.block("serf-leader"))
-    await_line(world, first.start(command), "leader: me")
+    first.write("sensor.c", manual.blocks("readme-member")[0])
+    await_line(world, first.start(manual.block("serf-leader")), "leader: me")
 
 
 @case(seconds=15, timing=DEFAULTS, slack=0.05)
