@@ -620,10 +620,12 @@ START_TEST(name_that_keeps_leaving_is_repeated)
     FOR_AGENTS (a) {
         a->facts.times.repeat_ns = HOUR * NS_PER_S;
     }
-    flap(5);
-    const int before = world.messages;
-    flap(2 * HOUR / (8 * WAIT));
-    expect(world.messages == before + 2, "each repeat is one message");
+    while (world.now < QUIET + 2 * HOUR + CALM) {
+        be_away(STATION, WAIT / 2, 200);
+    }
+    expect(world.messages == 4, "the third leave is told, and repeated twice");
+    expect(world.log[2].time == world.log[1].time + HOUR && world.log[2].names == 0,
+           "the repeat needs no missing name");
     expect(world.last.keeps_leaving == STATION, "the repeat names it");
     run_for(QUIET);
     const int calm = world.messages;
