@@ -135,10 +135,10 @@ def page_of_serf(world: World) -> None:
     for host in (first, second):
         host.run(manual.block("serf-agent"))
         agents.append(host.start_actord())
-    source, command = manual.blocks("serf-program")
-    first.write("member.c", source)
-    program = first.start(command)
+    first.write("sensor.c", manual.blocks("readme-member")[0])
+    program = first.start(manual.block("serf-leader"))
     await_line(world, program, "join: host2")
+    await_line(world, program, "leader: me")
     await_line(world, subscriber, "join.*member.: *.host2")
     agents[1].terminate()
     await_line(world, program, "leave: host2")
@@ -146,11 +146,10 @@ def page_of_serf(world: World) -> None:
     await_output(bystander, "cat unfiltered", "actor.office")
     await_output(first, "cat filtered", "deploy")
     check(first.run("sort -u filtered") == "deploy\n", "the filter lets our packets pass")
-    await_output(first, "actorctl is-leader && echo leads", "leads")
     program.may_end = True
     os.killpg(program.process.pid, signal.SIGINT)
     await_line(world, subscriber, "leave.*member.: *.program")
-    first.write("sensor.c", manual.blocks("readme-member")[0])
+    await_output(first, "actorctl is-leader && echo leads", "leads")
     await_line(world, first.start(manual.block("serf-leader")), "leader: me")
 
 
