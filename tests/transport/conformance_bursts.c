@@ -88,14 +88,16 @@ END_TEST
 START_TEST(a_frozen_reader_costs_the_others_nothing)
 {
     int count = fixture->reader_keeps + beyond_count();
-    start_ends(2, "g");
-    struct host *reader = prepare_end();
-    reader->config.keepalive_ns =
-        INT64_C(60000000000); // else it loses its link, if this takes long
-    host_open(reader);
-    host_join(reader, "g");
-    RUN_UNTIL(reader->is_up, fixture->up_ms);
-    reader->frozen = true;
+    // With a short keepalive, the reader would lose its link if this takes long. All ends get the
+    // same one, because Paho checks all connections at the pace of the one that it has made last.
+    for (int i = 0; i < 3; i++) {
+        struct host *end = prepare_end();
+        end->config.keepalive_ns = INT64_C(60000000000);
+        host_open(end);
+        host_join(end, "g");
+    }
+    RUN_UNTIL(ends[0].is_up && ends[1].is_up && ends[2].is_up, fixture->up_ms);
+    ends[2].frozen = true;
     say_paced(0, "g", count);
     ck_assert_int_eq(heard_count(1, 0), count);
     check_stalls();
