@@ -90,6 +90,27 @@ static void store_name(struct record_input *recorded, struct name name)
     recorded->len = name.len;
 }
 
+static void store_peer(struct record_input *recorded, struct name name, int64_t number)
+{
+    recorded->numbers[0] = number;
+    store_name(recorded, name);
+}
+
+static void store_shards(struct record_input *recorded, const struct shard_setup *shards)
+{
+    recorded->numbers[0] = shards->layout;
+    recorded->numbers[1] = shards->count;
+    recorded->numbers[2] = shards->has_program;
+    recorded->numbers[3] = shards->retains;
+}
+
+static void store_preference(struct record_input *recorded, struct preference preference)
+{
+    recorded->numbers[0] = preference.prefer;
+    recorded->numbers[1] = preference.never;
+    recorded->numbers[2] = preference.preempt;
+}
+
 struct record_input record_input_from(const struct input *input,
                                       const struct received_packet *received)
 {
@@ -104,10 +125,7 @@ struct record_input record_input_from(const struct input *input,
         store_limits(&recorded, input);
         break;
     case INPUT_SHARDS:
-        recorded.numbers[0] = input->shards.layout;
-        recorded.numbers[1] = input->shards.count;
-        recorded.numbers[2] = input->shards.has_program;
-        recorded.numbers[3] = input->shards.retains;
+        store_shards(&recorded, &input->shards);
         break;
     case INPUT_SHARDS_SENT:
     case INPUT_ACK:
@@ -124,12 +142,10 @@ struct record_input record_input_from(const struct input *input,
     case INPUT_PEER_GONE:
     case INPUT_PEER_MISSING:
     case INPUT_PEER_PRESENT:
-        recorded.numbers[0] = (int64_t)input->peer.incarnation;
-        store_name(&recorded, input->peer.name);
+        store_peer(&recorded, input->peer.name, (int64_t)input->peer.incarnation);
         break;
     case INPUT_PEER_KEEPALIVE:
-        recorded.numbers[0] = input->keepalive.seconds;
-        store_name(&recorded, input->keepalive.name);
+        store_peer(&recorded, input->keepalive.name, input->keepalive.seconds);
         break;
     case INPUT_PEER_ASKED:
     case INPUT_HAND_OVER_TURN:
@@ -137,13 +153,9 @@ struct record_input record_input_from(const struct input *input,
         store_name(&recorded, input->name);
         break;
     case INPUT_PREFERENCE:
-        recorded.numbers[0] = input->preference.prefer;
-        recorded.numbers[1] = input->preference.never;
-        recorded.numbers[2] = input->preference.preempt;
+        store_preference(&recorded, input->preference);
         break;
-    case INPUT_AWAY:
-        recorded.numbers[0] = input->span_ns;
-        break;
+    case INPUT_AWAY: // `span_ns` shares its place with `number`
     case INPUT_SHARD_RELEASE:
     case INPUT_GROUPS:
     case INPUT_CLOCK:
