@@ -118,6 +118,14 @@ def sensor_on_serf(world: World) -> None:
     world.note(endure_faults(world, (), True, 6, 6))
 
 
+@case(seconds=80, real_clock=SERF)
+def sensor_on_serf_beside_minimal_agents(world: World) -> None:
+    """The same on Serf, where agents with the minimal profile start after the programs."""
+    start_agents(world, "abxy")
+    world.timing = DEFAULTS
+    world.note(endure_faults(world, MINIMAL, False, 6, 6))
+
+
 @case(seconds=80, timing=DEFAULTS)
 def idle_agent_leads_only_without_a_program(world: World) -> None:
     """An idle agent is no standby beside a program that has asked, and leads again when the last one has left."""
