@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Decides when this agent sends an alert to one receiver, so that several agents send one message:
-// the rules AL1 to AL7 of doc/protocol/alerts.md.
+// the rules AL1 to AL7 and AL13 of doc/protocol/alerts.md.
 #ifndef PRESENCE_ALERT_SENDER_H
 #define PRESENCE_ALERT_SENDER_H
 
