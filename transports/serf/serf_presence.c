@@ -875,6 +875,8 @@ void serf_presence_down(struct serf_presence *p)
 void serf_presence_close(struct serf_presence *p, bool orderly)
 {
     bool has_tag = p->is_ready && p->about != NULL;
+    // The agent drops a request that waits behind a change of tags when the connection ends.
+    bool must_wait = orderly || p->tagging > 0;
     p->is_up = false;
     p->closing = true;
     uv_timer_stop(&p->due);
@@ -882,7 +884,7 @@ void serf_presence_close(struct serf_presence *p, bool orderly)
     if (has_tag) {
         withdraw_tag(p, orderly);
     }
-    if (has_tag && orderly) {
+    if (has_tag && must_wait) {
         uv_timer_start(&p->retry, on_retry, ORDERLY_MS, 0);
     } else {
         finish(p);

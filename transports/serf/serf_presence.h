@@ -38,7 +38,7 @@ void serf_presence_up(struct serf_presence *presence);
 void serf_presence_down(struct serf_presence *presence);
 
 // Removes this node's announcement from the Serf agent, and closes the connection. If `orderly`,
-// leaves a farewell, and waits briefly for the agent to confirm.
+// leaves a farewell. Then, or while the tag is being set, waits briefly for the agent to confirm.
 void serf_presence_close(struct serf_presence *presence, bool orderly);
 
 #endif
