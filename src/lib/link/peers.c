@@ -89,9 +89,9 @@ int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups)
     json_t *about =
         json_pack("{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o, s:o, s:s}", "incarnation",
                   (json_int_t)incarnation, "groups", groups, "ip", find_local_address(peers, ip),
-                  "uuid", uuid, "agent", peers->config->is_agent ? json_true() : NULL,
-                  KEEPALIVE_KEY, own_keepalive(peers->config), "tags", tags_of(peers->config),
-                  "addresses", local_address_list(), "version", PACKAGE_VERSION);
+                  "uuid", uuid, "agent", peers->config->is_agent ? json_true() : NULL, "keepalive",
+                  own_keepalive(peers->config), "tags", tags_of(peers->config), "addresses",
+                  local_address_list(), "version", PACKAGE_VERSION);
     char *text = about != NULL ? json_dumps(about, JSON_COMPACT) : NULL;
     json_decref(about);
     bool same = text != NULL && peers->announced != NULL && strcmp(text, peers->announced) == 0;
