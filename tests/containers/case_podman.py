@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The blocks of doc/failover/services.md and doc/failover/recipes.md with a Podman container. Podman runs without systemd."""
+"""The blocks of doc/failover/services.md and recipes.md with a Podman container. Podman runs without systemd."""
 
 import json
 import os

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Runs the code blocks of doc/optional/strict.md, doc/api.md and doc/optional/directory.md, with the example hosts and paths replaced."""
+"""Runs the code blocks of doc/api.md, doc/optional/strict.md and directory.md, with hosts and paths replaced."""
 
 import contextlib
 import getpass

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The steps of the part `notification`: "Being notified" of doc/failover/operating.md, with the servers on the third guest."""
+"""The steps of the part `notification`: "Being notified" of doc/failover/operating.md; the third guest serves."""
 
 import json
 

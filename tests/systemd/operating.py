@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The steps of the part `operating`: the upgrade of a voting pair, and the host changes of doc/failover/operating.md."""
+"""The steps of the part `operating`: the upgrade of a voting pair, and host changes of doc/failover/operating.md."""
 
 import itertools
 from collections.abc import Callable
