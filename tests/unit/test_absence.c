@@ -76,6 +76,19 @@ START_TEST(s5_the_others_keep_their_index_and_it_is_named_in_its_place)
 }
 END_TEST
 
+// The others have read the will first, and dropped b. Its last messages arrive after their list.
+START_TEST(s5_absence_brings_no_unlisted_node_back_into_the_list)
+{
+    settled();
+    hear_view(s, 8, "a", false, "a m");
+    hear_away(s, "b", 60);
+    ways_out[_i]();
+    at(s, 27); // it holds
+    ck_assert(happened("> view 8 by a"));
+    ck_assert(!happened("> view 9"));
+}
+END_TEST
+
 START_TEST(s5_it_has_no_turn_meanwhile)
 {
     join(s, "ab", hear_ping, 0, "b a");
@@ -439,6 +452,8 @@ static Suite *away_suite(void)
     TCase *tests = add_case(suite, "S5: away");
     tcase_add_loop_test(tests, s5_who_goes_meanwhile_is_told_of_to_nobody, 0, COUNT(ways_out));
     tcase_add_loop_test(tests, s5_the_others_keep_their_index_and_it_is_named_in_its_place, 0,
+                        COUNT(ways_out));
+    tcase_add_loop_test(tests, s5_absence_brings_no_unlisted_node_back_into_the_list, 0,
                         COUNT(ways_out));
     tcase_add_loop_test(tests, s5_it_has_no_turn_meanwhile, 0, COUNT(ways_out));
     tcase_add_loop_test(tests, s5_it_expires_when_its_time_has_passed, 0, COUNT(ways_out));

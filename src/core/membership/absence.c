@@ -36,11 +36,18 @@ static void begin_absence(struct engine *e, struct node *node)
 bool absence_begins(struct engine *e, node_id id)
 {
     struct node *node = nodes_get(&e->nodes, id);
+    const bool is_member = node->seen || (node->is_away && node->member);
     node->is_away = false;
-    if (node->seen && node->back_by_ns > e->now_ns) {
-        begin_absence(e, node);
+    if (!is_member || node->back_by_ns <= e->now_ns) {
+        return false;
     }
-    return node->is_away;
+    begin_absence(e, node);
+    // Rule S5: a node that the current list omits has no position to keep. The other members may
+    // not know of its absence, and would never list it.
+    if (e->ranks.count > 0 && node->rank == 0) {
+        node->excluded = true;
+    }
+    return true;
 }
 
 void absence_ends(struct engine *e, node_id id)
