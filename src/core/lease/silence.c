@@ -372,6 +372,11 @@ static bool pursue(struct engine *e, node_id id, struct effects *fx)
     } else if (node->inquiry.count >= SILENCE_QUESTIONS) {
         node->inquiry.due_ns = 0;
         failure_detector_timed_out(e, id, fx);
+        // A tentative leave stays open during an announced absence, and the verdict must not
+        // repeat.
+        if (!is_sought(e, node)) {
+            end_inquiry(node);
+        }
         return false;
     } else if (liveness_may_respond(e)) {
         choose_target(e, id);
