@@ -7,6 +7,7 @@ import re
 import shutil
 import socketserver
 
+import api
 import manual
 from case_serf import start_agents
 from case_station_register import await_cause, report, start_keeper
@@ -173,6 +174,8 @@ def members_tell_of_the_brokers_death(world: World) -> None:
     await_names(world, lambda: chat.taken, [])
     agents.update({name: stored_agent(world, name, *options) for name in "abce"})
     world.wait("the receipts", 60, lambda: all((world.dir / f"{name}/g+{name}.alerts").exists() for name in agents))
+    world.wait("a in the register of e", 60, lambda: "a" in (
+        row["name"] for row in api.ask(agents["e"].socket, "/v1/groups/g/names")[1]["names"]))
     check(ctl(agents["e"], "mute", "a").returncode == 0, "the mute is refused")
     for name, agent in agents.items():
         agent.terminate()
