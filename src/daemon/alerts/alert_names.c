@@ -162,7 +162,7 @@ static bool is_wavering(const struct name_view *view)
 {
     const struct observation *observed = &view->entry->observed;
     if (view->is_station) {
-        // An interruption turns a will into a grace, which is no sign of life.
+        // An interruption turns a will into a grace, which does not show that the station runs.
         if (observed->graces > 0 && observed->word == NAME_OFFLINE) {
             return true;
         }

@@ -117,7 +117,7 @@ static bool is_telemetry(const struct watched *w, struct origin origin)
     return w->is_retained && is_on_other_topic(w, origin) && !is_of_other_family(w, origin);
 }
 
-// Whether a device sends this sign of life when it connects, as opposed to a reading.
+// Whether a device sends this message when it connects, as opposed to a reading.
 static bool announces_connection(const struct watched *w)
 {
     if (w->word == NAME_UNKNOWN) {
