@@ -45,7 +45,7 @@ bool absence_begins(struct engine *e, node_id id)
     // Rule S5: a node that the current list omits has no position to keep. The other members may
     // not know of its absence, and would never list it.
     if (e->ranks.count > 0 && node->rank == 0) {
-        node->excluded = true;
+        ranks_exclude(e, id);
     }
     return true;
 }

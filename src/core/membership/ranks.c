@@ -108,6 +108,11 @@ void ranks_exclude_unlisted(struct engine *e)
     }
 }
 
+void ranks_exclude(struct engine *e, node_id id)
+{
+    nodes_get(&e->nodes, id)->excluded = true;
+}
+
 void ranks_readmit(struct engine *e, node_id id)
 {
     nodes_get(&e->nodes, id)->excluded = false;

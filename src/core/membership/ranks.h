@@ -31,6 +31,9 @@ bool ranks_are_known(const struct engine *e);
 // Treats all nodes that a received member list omits as non-members (rule S1).
 void ranks_exclude_unlisted(struct engine *e);
 
+// Treats a node as a non-member until ranks_readmit(), because the member list omits it.
+void ranks_exclude(struct engine *e, node_id id);
+
 // Counts a node as a member again although a member list omitted it, because it has shown that it
 // is alive.
 void ranks_readmit(struct engine *e, node_id id);
