@@ -113,6 +113,8 @@ def actorctl_commands(world: World, release: Release) -> None:
     output = world.dir / "watch.out"
     with output.open("wb") as file, subprocess.Popen([ACTORCTL, "-s", a.socket, "watch"], stdout=file) as watch:
         try:
+            # The watch prints only what happens after it has subscribed, and the first command may end the role.
+            world.wait("first event from actorctl watch", 5, output.read_bytes)
             run_lines(world, release, "actorctl.txt", "-s", a.socket)
             world.wait("unsteady event from actorctl watch", 5, lambda: b"unsteady" in output.read_bytes())
             check(watch.poll() is None, f"actorctl watch has ended with status {watch.returncode}")
