@@ -15,7 +15,7 @@ CFLAGS = -std=gnu11 -Os -fno-inline-functions-called-once -fno-partial-inlining 
 CORE = $(filter-out %/checkpoint.c %/lease_query.c %/roster.c,$(wildcard $(addprefix $(TOP)/src/, \
 	core/*.c core/base/*.c core/election/*.c core/membership/failure_detector.c \
 	core/membership/node_cache.c wire/decode.c wire/encode.c wire/schema.c \
-	format/cbor_reader.c firmware/*.c)))
+	base/format/cbor_reader.c firmware/*.c)))
 OBJECTS = $(patsubst $(TOP)/%.c,$(OUT)/%.o,$(CORE))
 
 all: $(OUT)/firmware.elf $(OUT)/core.elf

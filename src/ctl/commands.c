@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "commands.h"
 
-#include "format/duration.h"
-#include "format/edit_distance.h"
-#include "util/time_units.h"
+#include "base/format/duration.h"
+#include "base/format/edit_distance.h"
+#include "base/util/time_units.h"
 
 #include <getopt.h>
 #include <math.h>

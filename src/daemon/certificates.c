@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The causes `certificate-expiring` and `tls-failing`, for the links and for each group's witness.
+#include "base/os/clock.h"
+#include "base/util/time_units.h"
 #include "daemon/agent/events_link.h"
 #include "daemon/agent/module.h"
-#include "os/clock.h"
-#include "util/time_units.h"
 #include "verdict/verdict.h"
 
 #include "asyncactor/transport.h"

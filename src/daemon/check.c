@@ -4,6 +4,7 @@
 #include "asyncactor/client.h"
 #include "modules.h"
 
+#include "base/util/time_units.h"
 #include "check_members.h"
 #include "check_station.h"
 #include "check_strict.h"
@@ -12,7 +13,6 @@
 #include "daemon/config/raw_values.h"
 #include "mistakes.h"
 #include "preflight.h"
-#include "util/time_units.h"
 
 #include "asyncactor/transport.h"
 #include "asyncactor/voting.h"

@@ -3,8 +3,8 @@
 
 #include "asyncactor/presence.h"
 #include "asyncactor/transport.h"
+#include "base/util/time_units.h"
 #include "daemon/config/raw_values.h"
-#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "check_station.h"
 
+#include "base/util/time_units.h"
 #include "daemon/config/raw_values.h"
-#include "util/time_units.h"
 
 #include <limits.h>
 #include <stdio.h>

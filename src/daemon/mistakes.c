@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
 #include "mistakes.h"
 
+#include "base/format/url.h"
+#include "base/os/endpoint.h"
+#include "base/os/path.h"
+#include "base/os/secret_file.h"
+#include "base/util/time_units.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/devices/watch_families.h"
-#include "format/url.h"
 #include "modules.h"
-#include "os/endpoint.h"
-#include "os/path.h"
-#include "os/secret_file.h"
-#include "util/time_units.h"
 
 #include "asyncactor/transport.h"
 

@@ -2,10 +2,10 @@
 // Checks the transports, listeners, files and groups in the settings, without using them.
 #include "preflight.h"
 
+#include "base/format/url.h"
 #include "daemon/api/listener_check.h"
 #include "daemon/config/named_files.h"
 #include "daemon/config/raw_values.h"
-#include "format/url.h"
 #include "modules.h"
 
 #include "asyncactor/transport.h"

@@ -3,6 +3,7 @@
 #include "reload.h"
 #include "asyncactor/client.h"
 
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/events_link.h"
 #include "daemon/agent/maintenance.h"
@@ -13,7 +14,6 @@
 #include "groups.h"
 #include "mistakes.h"
 #include "modules.h"
-#include "os/clock.h"
 #include "preflight.h"
 
 #include <stdio.h>

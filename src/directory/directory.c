@@ -3,9 +3,9 @@
 // previous run, and expiry.
 #include "directory.h"
 
-#include "format/url.h"
-#include "os/clock.h"
-#include "os/endpoint.h"
+#include "base/format/url.h"
+#include "base/os/clock.h"
+#include "base/os/endpoint.h"
 
 #include <jansson.h>
 #include <stdio.h>

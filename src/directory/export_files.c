@@ -5,10 +5,10 @@
 #include "daemon/agent/file_wait.h"
 #include "daemon/agent/module.h"
 
+#include "base/os/clock.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/atomic_file.h"
 #include "hosts_block.h"
-#include "os/clock.h"
 #include "render.h"
 
 #include <fcntl.h>

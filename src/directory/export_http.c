@@ -3,12 +3,12 @@
 // Redis. Each URL is served independently, and gets only the newest address.
 #include "daemon/agent/module.h"
 
+#include "base/util/time_units.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
 #include "daemon/hooks/notifier.h"
 #include "directory.h"
-#include "util/time_units.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -4,10 +4,10 @@
 // doc/optional/directory.md lists the keys.
 #include "daemon/agent/module.h"
 
+#include "base/util/time_units.h"
 #include "daemon/base/log.h"
 #include "directory.h"
 #include "directory/redis/redis.h"
-#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <jansson.h>

@@ -4,12 +4,12 @@
 // own address.
 #include "daemon/agent/module.h"
 
+#include "base/os/clock.h"
+#include "base/os/endpoint.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/http/server.h"
 #include "directory.h"
-#include "os/clock.h"
-#include "os/endpoint.h"
 
 #include <errno.h>
 #include <jansson.h>

@@ -4,12 +4,12 @@
 // requests. The list of legacy nodes is read from Redis.
 #include "daemon/agent/module.h"
 
+#include "base/format/url.h"
+#include "base/os/clock.h"
+#include "base/os/endpoint.h"
 #include "daemon/agent/agent.h"
 #include "daemon/http/http_client.h"
 #include "directory.h"
-#include "format/url.h"
-#include "os/clock.h"
-#include "os/endpoint.h"
 
 #include <jansson.h>
 #include <netinet/in.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The route of the peer directory (doc/api.md).
+#include "base/os/clock.h"
 #include "daemon/api/api.h"
-#include "os/clock.h"
 #include "render.h"
 
 static void get_peers(struct agent_group *group, const struct request *request,

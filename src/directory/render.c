@@ -2,7 +2,7 @@
 // Formats a group's nodes and their addresses as JSON and as lines of a hosts file.
 #include "render.h"
 
-#include "os/clock.h"
+#include "base/os/clock.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

@@ -3,10 +3,10 @@
 // export and the API serves.
 #include "daemon/agent/module.h"
 
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "directory.h"
-#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #ifndef FIRMWARE_CBOR_H
 #define FIRMWARE_CBOR_H
 
-#include "util/byte_order.h"
+#include "base/util/byte_order.h"
 
 #include <math.h>
 #include <stdbool.h>

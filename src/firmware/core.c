@@ -3,8 +3,8 @@
 // delivered by callback.
 #include "asyncactor/core.h"
 
+#include "base/util/byte_order.h"
 #include "core/engine.h"
-#include "util/byte_order.h"
 #include "wire/codec.h"
 
 #include <string.h>

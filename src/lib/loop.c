@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Runs a link's event loop: in the application's thread, embedded in another loop, or in its own
 // thread. Also lets the application poll for events instead of using callbacks.
+#include "base/os/thread.h"
 #include "lib/link/link.h"
-#include "os/thread.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The public calls of a voting group: its redundancy, and the operator's override.
 #include "asyncactor/voting.h"
+#include "base/os/endpoint.h"
 #include "lib/group/group.h"
-#include "os/endpoint.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "station_uplink.h"
 
+#include "base/os/process_start.h"
 #include "lib/link/context.h"
-#include "os/process_start.h"
 #include "transports/plain.h"
 
 #include <errno.h>

@@ -2,8 +2,8 @@
 #include "register.h"
 
 #include "absence_record.h"
-#include "util/hash.h"
-#include "util/utf8.h"
+#include "base/util/hash.h"
+#include "base/util/utf8.h"
 
 #include <string.h>
 #include <sys/param.h>

@@ -3,7 +3,7 @@
 // pace, so that a broker which refuses one does not hold up the others (rules R12 to R14).
 #include "station_parts.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <sys/param.h>
 

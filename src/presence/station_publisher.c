@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "station_parts.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <string.h>
 #include <sys/param.h>

@@ -4,7 +4,7 @@
 // times the correction of a broker's outdated states (rule R6).
 #include "station_parts.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <sys/param.h>
 

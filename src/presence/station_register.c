@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "station_register.h"
 
+#include "base/util/time_units.h"
 #include "station_sessions.h"
-#include "util/time_units.h"
 
 #include <sys/param.h>
 

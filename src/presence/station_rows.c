@@ -3,8 +3,8 @@
 // by the state topics.
 #include "station_parts.h"
 
-#include "util/hash.h"
-#include "util/time_units.h"
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 
 #include <sys/param.h>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "record_reader.h"
 
+#include "base/util/hex.h"
 #include "core/checkpoint.h"
 #include "core/shards/shards.h"
-#include "util/hex.h"
 
 #include <inttypes.h>
 #include <jansson.h>

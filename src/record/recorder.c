@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "recorder.h"
 
+#include "base/util/hex.h"
 #include "core/checkpoint.h"
-#include "util/hex.h"
 
 #include <inttypes.h>
 #include <jansson.h>

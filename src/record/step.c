@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "step.h"
 
-#include "util/hex.h"
+#include "base/util/hex.h"
 
 #include <jansson.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "trace_text.h"
+#include "base/format/decimal.h"
 #include "core/shards/shards.h"
-#include "format/decimal.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 // Computes when to send SIGTERM and SIGKILL, so that the command is dead before this node's
 // leadership or lock expires.
 #include "deadline.h"
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <stdbool.h>
 #include <sys/param.h>

@@ -2,7 +2,7 @@
 // Tracks this node's leadership or lock from the agent's events, and decides when to start the
 // command, extend its deadline or stop it.
 #include "role.h"
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <jansson.h>
 #include <math.h>

@@ -5,7 +5,7 @@
 #ifndef STATION_STATION_RULES_H
 #define STATION_STATION_RULES_H
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Checks the configuration of a strict member without opening its store or listening.
-#include "os/endpoint.h"
+#include "base/os/endpoint.h"
 #include "strict/net/mesh.h"
 #include "strict/storage/store.h"
 #include "strict_config.h"

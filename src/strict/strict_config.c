@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The public setters of a strict member's configuration, with their defaults and bounds.
 #include "strict_config.h"
-#include "os/secret_file.h"
+#include "base/os/secret_file.h"
+#include "base/util/time_units.h"
 #include "strict/net/mesh_address.h"
-#include "util/time_units.h"
 
 #include <sodium.h>
 #include <stdarg.h>

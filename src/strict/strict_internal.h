@@ -4,8 +4,8 @@
 #ifndef STRICT_STRICT_INTERNAL_H
 #define STRICT_STRICT_INTERNAL_H
 
+#include "base/os/ratelimit.h"
 #include "lib/group/group.h"
-#include "os/ratelimit.h"
 #include "strict/client/locks.h"
 #include "strict/client/reads.h"
 #include "strict/cluster/membership.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Converts the values of shared objects between JSON and CBOR.
 #include "asyncactor/strict.h"
-#include "format/cbor_json.h"
+#include "base/format/cbor_json.h"
 
 #include <limits.h>
 

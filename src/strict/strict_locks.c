@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The public API for distributed locks, and their events.
+#include "base/util/time_units.h"
 #include "strict_internal.h"
-#include "util/time_units.h"
 
 void strict_on_lock(void *context, const char *lock, int64_t until_ns, uint64_t token,
                     const char *reason)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "verdict.h"
 
-#include "util/hash.h"
-#include "util/time_units.h"
-#include "util/utf8.h"
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
+#include "base/util/utf8.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
+#include "base/format/cbor_reader.h"
 #include "codec.h"
-#include "format/cbor_reader.h"
 #include "schema.h"
 
 #include <math.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Transcodes between MessagePack and CBOR with msgpack-c and libcbor.
 #include "transcode.h"
-#include "format/cbor_reader.h"
-#include "format/msgpack_scan.h"
+#include "base/format/cbor_reader.h"
+#include "base/format/msgpack_scan.h"
 
 #include <cbor.h>
 #include <msgpack.h>

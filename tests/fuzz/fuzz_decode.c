@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Fuzzes the decoder (M2, I7). The input is read twice: as a packet, and as three values, whose
 // lengths stand in its first two bytes.
-#include "format/cbor_json.h"
+#include "base/format/cbor_json.h"
 #include "lib/config/value_json.h"
 #include "message_checks.h"
 #include "wire/codec.h"

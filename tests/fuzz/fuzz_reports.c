@@ -2,10 +2,10 @@
 // Fuzzes what any client may publish to an agent that keeps stations. Each line of the input is
 // taken as a report, a watched device's message, and another agent's header and row. Whatever the
 // register then holds must be a row that it can read again.
+#include "base/util/time_units.h"
 #include "daemon/devices/sparkplug.h"
 #include "daemon/devices/watch_reading.h"
 #include "daemon/register/register_text.h"
-#include "util/time_units.h"
 
 #include <assert.h>
 #include <string.h>

@@ -11,8 +11,8 @@
 // A world lasts 20 s. Then all faults end, and a leader must be elected and remain. Half of
 // the worlds also have operators' and disks' faults: differing election timeouts, and slow, hung,
 // damaged and rolled-back disks.
+#include "base/util/time_units.h"
 #include "raft/cluster_referee.h"
-#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <stdio.h>

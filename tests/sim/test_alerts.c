@@ -3,7 +3,7 @@
 // SEEDS sets the number of random worlds of each kind, and FIRST the first seed. With TRACE,
 // each world prints its messages.
 #include "alerts/world.h"
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <check.h>
 #include <inttypes.h>

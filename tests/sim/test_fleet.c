@@ -4,9 +4,9 @@
 // kind (200), and FIRST the first seed. TRACE prints the faults and the events.
 #include <check.h>
 
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 #include "presence/station_publisher.h"
-#include "util/hash.h"
-#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -4,8 +4,8 @@
 // SEEDS sets the number of worlds (150), and FIRST the first seed. TRACE prints what happens.
 #include <check.h>
 
+#include "base/util/hash.h"
 #include "months/site.h"
-#include "util/hash.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Runs presence/mutes for up to seven agents, with a gap of a second, on a channel that delays,
 // reorders and loses messages. SEEDS sets the number of random worlds, and FIRST the first seed.
+#include "base/util/time_units.h"
 #include "presence/mutes/mute_exchange.h"
 #include "sim/world/prng.h"
-#include "util/time_units.h"
 
 #include <check.h>
 #include <inttypes.h>

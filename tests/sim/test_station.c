@@ -3,10 +3,10 @@
 // run a real engine. STATION_WORLDS sets the number of fleets.
 #include <check.h>
 
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 #include "core/engine.h"
 #include "station/station_rules.h"
-#include "util/hash.h"
-#include "util/time_units.h"
 
 #include <stdio.h>
 #include <stdlib.h>

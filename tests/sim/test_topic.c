@@ -4,10 +4,10 @@
 // of each kind (100), and FIRST the first seed. TRACE prints what the agents see and publish.
 #include <check.h>
 
+#include "base/util/byte_order.h"
 #include "presence/members/member_register.h"
 #include "presence/members/member_row.h"
 #include "sim/world/world.h"
-#include "util/byte_order.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -15,10 +15,10 @@
 // unsuitable or moves its name; only there is an overlap excused, if both voters have warned.
 // `yield` breaks the service on a leader that only the witness connects to its peer.
 // `reset` and `fence` have a watchdog and a disk that may refuse to stop, with one fault or chaos.
+#include "base/util/watchdog_times.h"
 #include "campaign.h"
 #include "sim/job/episode.h"
 #include "sim/job/lease_election.h"
-#include "util/watchdog_times.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

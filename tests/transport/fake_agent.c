@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "fake_agent.h"
-#include "os/thread.h"
+#include "base/os/thread.h"
 
 #include <arpa/inet.h>
 #include <check.h>

@@ -3,11 +3,11 @@
 // nothing, that have limits, that leave requests unanswered, that throw clients off; names with
 // several addresses, websockets, and each fault of TLS.
 #include "asyncactor/actor.h"
+#include "base/os/endpoint.h"
 #include "certificate.h"
 #include "fake_broker.h"
 #include "host.h"
 #include "mosquitto.h"
-#include "os/endpoint.h"
 #include "process.h"
 #include "transports/transports.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // A client beside a link, on a real mosquitto.
 #include "asyncactor/client.h"
+#include "base/os/clock.h"
 #include "mosquitto.h"
-#include "os/clock.h"
 
 #include <check.h>
 #include <poll.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The MQTT transport reconnects promptly after a broker's crashes, and backs off only from a broker
 // that keeps running and ends its connections.
+#include "base/os/clock.h"
 #include "fake_broker.h"
 #include "host.h"
 #include "mosquitto.h"
-#include "os/clock.h"
 #include "transports/transports.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // UDP with listed peers, in network and mount namespaces: the list, source addresses, name lookups
 // and reachability. conform_unicast.c covers what all transports have in common.
-#include "os/endpoint.h"
+#include "base/os/endpoint.h"
 #include "transport/host.h"
 #include "transport/network.h"
 #include "transports/transports.h"

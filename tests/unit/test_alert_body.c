@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The lists and the text of an alert, for a register that is an array.
+#include "base/util/time_units.h"
 #include "daemon/alerts/alert_body.h"
 #include "daemon/alerts/alert_text.h"
 #include "daemon/config/register_settings.h"
-#include "util/time_units.h"
 
 #include <check.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Simulates the bootstrap (Q19): nodes start in any order, discover each other late, are
 // killed, cut off and lose their stores. A failure names the seed that replays it.
+#include "base/util/time_units.h"
 #include "sim/world/prng.h"
 #include "strict/cluster/bootstrap.h"
-#include "util/time_units.h"
 
 #include <check.h>
 #include <stdlib.h>

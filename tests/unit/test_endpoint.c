@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "format/url.h"
-#include "os/endpoint.h"
+#include "base/format/url.h"
+#include "base/os/endpoint.h"
 
 static const struct {
     const char *text, *formatted;

@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "asyncactor/actor.h"
+#include "base/format/cbor_json.h"
+#include "base/format/decimal.h"
 #include "core/base/value.h"
-#include "format/cbor_json.h"
-#include "format/decimal.h"
 #include "lib/config/value_json.h"
 #include "wire/codec.h"
 

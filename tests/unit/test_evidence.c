@@ -2,9 +2,9 @@
 // Single rules of doc/protocol/presence.md for one agent, with exact times.
 #include <check.h>
 
+#include "base/util/time_units.h"
 #include "presence/state_topics.h"
 #include "presence/station_publisher.h"
-#include "util/time_units.h"
 
 #include <stdio.h>
 #include <stdlib.h>

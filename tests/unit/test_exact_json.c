@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Doubles in JSON text are exact and short, and nothing else in the text changes.
-#include "format/exact_json.h"
+#include "base/format/exact_json.h"
 
 #include <check.h>
 #include <math.h>

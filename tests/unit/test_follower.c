@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The rules of a follower in virtual time, its parsers, and the arguments of actor_follow().
 #include "asyncactor/follow.h"
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 #include "lib/follow/follow_text.h"
-#include "util/hash.h"
-#include "util/time_units.h"
 
 #include <check.h>
 #include <semaphore.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Property tests of the history: any order of merging or exchange ends in the same entries. The
 // index of a loop test is its seed.
+#include "base/util/hash.h"
 #include "service/agent/incidents/exchange.h"
-#include "util/hash.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The journal and the register's store, on real files. The linker's --wrap lets a test count the
 // flushes, and kill the process between any two steps of a write.
+#include "base/util/time_units.h"
 #include "daemon/base/atomic_file.h"
 #include "daemon/journal/segments.h"
 #include "daemon/register/register_store.h"
-#include "util/time_units.h"
 
 #include <check.h>
 #include <glob.h>

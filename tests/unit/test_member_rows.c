@@ -3,9 +3,9 @@
 // tests/sim/test_topic.c has the random worlds.
 #include <check.h>
 
+#include "base/util/time_units.h"
 #include "presence/members/member_register.h"
 #include "presence/members/member_row.h"
-#include "util/time_units.h"
 
 #include <string.h>
 

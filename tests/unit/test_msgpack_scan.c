@@ -2,7 +2,7 @@
 // Where an item of MessagePack ends: each form, cut off at each byte, nested, lying about its size.
 #include <check.h>
 
-#include "format/msgpack_scan.h"
+#include "base/format/msgpack_scan.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Tests the rules of the orders that random simulations rarely reach, and their encoding.
+#include "base/util/time_units.h"
 #include "service/agent/operate/orders_json.h"
 #include "service/rules/operation.h"
 #include "service/rules/placer.h"
-#include "util/time_units.h"
 
 #include <check.h>
 #include <string.h>

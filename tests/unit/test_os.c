@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Backoff, the rate limit, time conversions and secret files.
-#include "os/backoff.h"
-#include "os/clock.h"
-#include "os/ratelimit.h"
-#include "os/secret_file.h"
+#include "base/os/backoff.h"
+#include "base/os/clock.h"
+#include "base/os/ratelimit.h"
+#include "base/os/secret_file.h"
 
 #include <check.h>
 #include <stdio.h>

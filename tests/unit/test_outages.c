@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Outages from a journal's lines. All times are seconds since 1970, and most queries end at 1000.
+#include "base/os/clock.h"
 #include "daemon/journal/outages.h"
-#include "os/clock.h"
 
 #include <check.h>
 #include <jansson.h>

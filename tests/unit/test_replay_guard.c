@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/util/time_units.h"
 #include "lib/seal/replay_guard.h"
 #include "lib/seal/replay_window.h"
-#include "util/time_units.h"
 
 #define MS NS_PER_MS
 #define YEAR_S INT64_C(31557600)

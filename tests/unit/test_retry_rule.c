@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The pauses of a notifier.
+#include "base/util/time_units.h"
 #include "daemon/hooks/retry_rule.h"
-#include "util/time_units.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Tests when the resources of a service start and stop, and when the service fails, in virtual
 // time.
+#include "base/util/time_units.h"
 #include "service/rules/address_order.h"
 #include "service/rules/sequence.h"
-#include "util/time_units.h"
 
 #include <check.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 
 #include "asyncactor/actor.h"
 #include "asyncactor/sharding.h"
-#include "format/shard_layout.h"
+#include "base/format/shard_layout.h"
 #include "service/rules/shard_job.h"
 #include "wire/codec.h"
 

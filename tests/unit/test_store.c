@@ -2,9 +2,9 @@
 // Tests the store: what was told as stored is there after a kill, and after a loss of power at any
 // moment; and a file that is not to be trusted is refused with a sentence. The disk is in memory
 // where it has to fail.
+#include "base/util/hash.h"
 #include "disk.h"
 #include "strict/storage/store.h"
-#include "util/hash.h"
 
 #include <check.h>
 #include <signal.h>

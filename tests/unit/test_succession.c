@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The clauses of the watchdog's rule (L12) that random worlds rarely reach.
+#include "base/util/time_units.h"
 #include "service/rules/sequence.h"
 #include "service/rules/succession.h"
-#include "util/time_units.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Byte order, hashes, UTF-8 and hexadecimal encoding.
-#include "util/byte_order.h"
-#include "util/hash.h"
-#include "util/hex.h"
-#include "util/utf8.h"
+#include "base/util/byte_order.h"
+#include "base/util/hash.h"
+#include "base/util/hex.h"
+#include "base/util/utf8.h"
 
 #include <check.h>
 #include <stdlib.h>

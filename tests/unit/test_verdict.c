@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/util/recurrence.h"
+#include "base/util/utf8.h"
 #include "service/rules/service_state.h"
 #include "service/rules/service_verdict.h"
-#include "util/recurrence.h"
-#include "util/utf8.h"
 
 // --- Rules ---------------------------------------------------------------------------------------
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Watches: their settings, their words, and what a register makes of their messages. In these
 // tables, ' stands for ".
+#include "base/util/time_units.h"
 #include "daemon/devices/sparkplug.h"
 #include "daemon/devices/watch_reading.h"
 #include "daemon/watch/watch_tally.h"
-#include "util/time_units.h"
 
 #include <check.h>
 #include <stdarg.h>

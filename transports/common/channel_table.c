@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "channel_table.h"
-#include "util/hash.h"
+#include "base/util/hash.h"
 
 #include <stdlib.h>
 #include <string.h>

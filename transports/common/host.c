@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "host.h"
+#include "base/util/hash.h"
 #include "transports/transports.h"
-#include "util/hash.h"
 
 #include <errno.h>
 #include <stdarg.h>

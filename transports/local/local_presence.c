@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "local_presence.h"
-#include "util/hex.h"
+#include "base/util/hex.h"
 
 #include <dirent.h>
 #include <errno.h>

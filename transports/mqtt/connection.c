@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "connection.h"
 #include "asyncactor/actor.h"
-#include "os/clock.h"
-#include "os/endpoint.h"
+#include "base/os/clock.h"
+#include "base/os/endpoint.h"
 #include "publish.h"
 
 #include <MQTTReasonCodes.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "echo_check.h"
+#include "base/os/clock.h"
 #include "connection.h"
-#include "os/clock.h"
 #include "publish.h"
 
 #include <errno.h>

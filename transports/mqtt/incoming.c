@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "incoming.h"
 #include "asyncactor/actor.h"
+#include "base/os/clock.h"
 #include "connection.h"
 #include "echo_check.h"
-#include "os/clock.h"
 #include "publish.h"
 
 #include <inttypes.h>

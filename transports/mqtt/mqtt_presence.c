@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "mqtt_presence.h"
+#include "base/os/backoff.h"
 #include "negotiation.h"
-#include "os/backoff.h"
 #include "transports/common/host.h"
 
 #include <stdio.h>

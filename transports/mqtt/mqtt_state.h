@@ -3,10 +3,10 @@
 #ifndef TRANSPORTS_MQTT_MQTT_STATE_H
 #define TRANSPORTS_MQTT_MQTT_STATE_H
 
+#include "base/os/backoff.h"
+#include "base/os/ratelimit.h"
 #include "echo.h"
 #include "mqtt_presence.h"
-#include "os/backoff.h"
-#include "os/ratelimit.h"
 #include "paho_worker.h"
 #include "topic_guard.h"
 #include "transports/common/channel_table.h"

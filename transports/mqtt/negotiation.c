@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "negotiation.h"
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <MQTTReasonCodes.h>
 #include <stdio.h>

@@ -6,8 +6,8 @@
 // calling Paho, because the callbacks take it. A request moves from `requests` to `in_flight` to
 // `results` and returns to the loop with its result, so reporting a result never allocates.
 #include "paho_worker.h"
-#include "os/thread.h"
-#include "os/timer.h"
+#include "base/os/thread.h"
+#include "base/os/timer.h"
 #include "paho.h"
 #include "paho_items.h"
 

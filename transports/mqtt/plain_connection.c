@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "plain_connection.h"
+#include "base/os/clock.h"
+#include "base/util/utf8.h"
 #include "connection.h"
-#include "os/clock.h"
 #include "publish.h"
-#include "util/utf8.h"
 
 #include <errno.h>
 #include <stdio.h>

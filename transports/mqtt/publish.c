@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "publish.h"
 #include "asyncactor/actor.h"
-#include "os/clock.h"
+#include "base/os/clock.h"
 
 #include <errno.h>
 #include <inttypes.h>

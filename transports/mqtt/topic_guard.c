@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "topic_guard.h"
+#include "base/util/time_units.h"
 #include "publish.h"
-#include "util/time_units.h"
 
 #include <MQTTReasonCodes.h>
 #include <errno.h>

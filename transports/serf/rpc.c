@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 #include "rpc.h"
 
-#include "format/msgpack_scan.h"
-#include "os/clock.h"
-#include "os/resolver.h"
-#include "os/secret_file.h"
-#include "os/thread.h"
+#include "base/format/msgpack_scan.h"
+#include "base/os/clock.h"
+#include "base/os/resolver.h"
+#include "base/os/secret_file.h"
+#include "base/os/thread.h"
 
 #include <msgpack.h>
 #include <netdb.h>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 #include "serf_presence.h"
+#include "base/os/backoff.h"
+#include "base/util/time_units.h"
 #include "leftovers.h"
-#include "os/backoff.h"
 #include "rpc.h"
 #include "tag_room.h"
 #include "transports/common/host.h"
-#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <stdio.h>

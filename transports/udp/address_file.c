@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "address_file.h"
 
-#include "os/thread.h"
+#include "base/os/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>

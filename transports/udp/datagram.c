@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "datagram.h"
 
+#include "base/util/byte_order.h"
 #include "peer_list.h"
-#include "util/byte_order.h"
 
 #include <linux/filter.h>
 #include <netinet/udp.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "diagnosis.h"
 
-#include "os/endpoint.h"
+#include "base/os/endpoint.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -3,10 +3,10 @@
 #ifndef TRANSPORTS_UDP_DIAGNOSIS_H
 #define TRANSPORTS_UDP_DIAGNOSIS_H
 
+#include "base/util/recurrence.h"
 #include "datagram.h"
 #include "multicast.h"
 #include "unicast.h"
-#include "util/recurrence.h"
 
 // The state for one socket. Begin with diagnosis_open(), and end with diagnosis_close().
 struct diagnosis {

@@ -2,9 +2,9 @@
 #include "peer_list.h"
 
 #include "address_file.h"
-#include "format/url.h"
-#include "os/endpoint.h"
-#include "os/resolver.h"
+#include "base/format/url.h"
+#include "base/os/endpoint.h"
+#include "base/os/resolver.h"
 
 #include <errno.h>
 #include <limits.h>

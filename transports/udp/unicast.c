@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "unicast.h"
 
-#include "os/endpoint.h"
+#include "base/os/endpoint.h"
 
 #include <errno.h>
 #include <ifaddrs.h>

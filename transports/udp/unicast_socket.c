@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "unicast_socket.h"
 
-#include "os/endpoint.h"
+#include "base/os/endpoint.h"
 
 #include <errno.h>
 #include <linux/filter.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "name.h"
 
-#include "util/hash.h"
-#include "util/utf8.h"
+#include "base/util/hash.h"
+#include "base/util/utf8.h"
 
 #include <string.h>
 

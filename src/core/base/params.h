@@ -3,8 +3,8 @@
 #ifndef CORE_BASE_PARAMS_H
 #define CORE_BASE_PARAMS_H
 
+#include "base/util/time_units.h"
 #include "limits.h"
-#include "util/time_units.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "value.h"
 
-#include "util/byte_order.h"
+#include "base/util/byte_order.h"
 
 #include <math.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 // HTTP requests through libcurl: options, bearer token and error messages.
 #include "http_request.h"
 
-#include "os/secret_file.h"
+#include "base/os/secret_file.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Reads an agent's event stream through libcurl, and reconnects with backoff.
 #include "subscribe.h"
-#include "os/clock.h"
+#include "base/os/clock.h"
 
 #include <jansson.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
 #ifndef CTL_CLIENT_SUBSCRIBE_H
 #define CTL_CLIENT_SUBSCRIBE_H
 
+#include "base/os/backoff.h"
 #include "http_request.h"
-#include "os/backoff.h"
 #include "sse.h"
 
 #include <stdint.h>

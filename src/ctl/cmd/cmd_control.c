@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Commands that change the state of a group.
-#include "format/duration.h"
+#include "base/format/duration.h"
+#include "base/os/clock.h"
 #include "handlers.h"
-#include "os/clock.h"
 #include "rest.h"
 
 #include <stdlib.h>

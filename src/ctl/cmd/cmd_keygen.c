@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Generates a 256-bit key and writes the key in hexadecimal.
+#include "base/util/hex.h"
 #include "handlers.h"
 #include "rest.h"
-#include "util/hex.h"
 
 #include <errno.h>
 #include <fcntl.h>

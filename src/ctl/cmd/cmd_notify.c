@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Implements `actorctl notify --test`.
+#include "base/os/clock.h"
 #include "escape.h"
 #include "handlers.h"
-#include "os/clock.h"
 #include "rest.h"
 
 #include <unistd.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // actorctl reload: makes the agent read its configuration again, and reports the result.
+#include "base/os/clock.h"
+#include "base/util/time_units.h"
 #include "escape.h"
 #include "handlers.h"
-#include "os/clock.h"
 #include "rest.h"
-#include "util/time_units.h"
 
 #include <math.h>
 #include <stdlib.h>

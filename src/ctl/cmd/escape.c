@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Escapes the characters that could manipulate a terminal.
 #include "escape.h"
-#include "util/utf8.h"
+#include "base/util/utf8.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

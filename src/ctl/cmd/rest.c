@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "rest.h"
 
+#include "base/format/exact_json.h"
 #include "escape.h"
-#include "format/exact_json.h"
 
 #include <stdarg.h>
 #include <stdlib.h>

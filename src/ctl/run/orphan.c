@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "orphan.h"
 
-#include "util/hash.h"
+#include "base/util/hash.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

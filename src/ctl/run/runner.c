@@ -3,11 +3,11 @@
 // Also kills the command at its deadline, in case the supervisor fails to.
 #include "runner.h"
 
+#include "base/os/timer.h"
 #include "cgroup.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/client/subscribe.h"
 #include "orphan.h"
-#include "os/timer.h"
 #include "process_tree.h"
 #include "runner_registration.h"
 #include "supervisor.h"

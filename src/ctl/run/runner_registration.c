@@ -2,7 +2,7 @@
 // Tells the agent when the supervised command starts, stops or fails.
 #include "runner_registration.h"
 
-#include "os/clock.h"
+#include "base/os/clock.h"
 
 #include <inttypes.h>
 #include <jansson.h>

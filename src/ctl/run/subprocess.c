@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "subprocess.h"
 
-#include "os/clock.h"
+#include "base/os/clock.h"
 #include "task.h"
 
 #include <fcntl.h>

@@ -3,8 +3,8 @@
 // directives and reads its reports.
 #include "supervisor.h"
 
+#include "base/os/timer.h"
 #include "orphan.h"
-#include "os/timer.h"
 #include "process_tree.h"
 
 #include <errno.h>

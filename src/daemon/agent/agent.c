@@ -3,7 +3,7 @@
 #include "agent.h"
 
 #include "asyncactor/client.h"
-#include "os/clock.h"
+#include "base/os/clock.h"
 
 #include "asyncactor/voting.h"
 

@@ -3,9 +3,9 @@
 // taken it out of the group.
 #include "maintenance.h"
 
+#include "base/os/thread.h"
 #include "daemon/base/atomic_file.h"
 #include "daemon/base/log.h"
-#include "os/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,8 +3,8 @@
 // leadership and about the member index.
 #include "role_state.h"
 
+#include "base/format/exact_json.h"
 #include "daemon/config/hook_spec.h"
-#include "format/exact_json.h"
 
 #include <jansson.h>
 #include <string.h>

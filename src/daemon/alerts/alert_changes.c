@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "alert_changes.h"
 
+#include "base/util/time_units.h"
 #include "presence/station_absence.h"
-#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <string.h>

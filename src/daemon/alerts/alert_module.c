@@ -3,6 +3,9 @@
 #include "alert_body.h"
 #include "alert_record.h"
 #include "alert_text.h"
+#include "base/format/exact_json.h"
+#include "base/os/clock.h"
+#include "base/util/hash.h"
 #include "daemon/agent/events_link.h"
 #include "daemon/agent/stored_record.h"
 #include "daemon/agent/uv_handle.h"
@@ -10,9 +13,6 @@
 #include "daemon/hooks/hook_event.h"
 #include "daemon/hooks/notifier.h"
 #include "daemon/register/register_query.h"
-#include "format/exact_json.h"
-#include "os/clock.h"
-#include "util/hash.h"
 #include "verdict/verdict.h"
 
 #include <inttypes.h>

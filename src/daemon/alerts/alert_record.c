@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "alert_record.h"
 
-#include "os/clock.h"
+#include "base/os/clock.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

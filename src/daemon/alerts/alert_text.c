@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "alert_text.h"
 
-#include "util/utf8.h"
+#include "base/util/utf8.h"
 
 #include <ctype.h>
 #include <inttypes.h>

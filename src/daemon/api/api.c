@@ -14,16 +14,16 @@
 #include "register_routes.h"
 #include "reload_route.h"
 
+#include "base/format/exact_json.h"
+#include "base/os/clock.h"
+#include "base/util/hex.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/http/http_endpoint.h"
 #include "daemon/http/stream.h"
 #include "daemon/register/register_query.h"
-#include "format/exact_json.h"
 #include "listener_check.h"
-#include "os/clock.h"
-#include "util/hex.h"
 
 #include <errno.h>
 #include <jansson.h>

@@ -2,13 +2,13 @@
 #include "api_state.h"
 
 #include "api.h"
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/epoch_file.h"
 #include "daemon/agent/maintenance.h"
 #include "daemon/register/register_query.h"
 #include "daemon/verdict/monitor.h"
 #include "daemon/verdict/verdict_facts.h"
-#include "os/clock.h"
 
 #include "asyncactor/voting.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "auth.h"
 
+#include "base/os/endpoint.h"
+#include "base/os/secret_file.h"
 #include "daemon/http/http_endpoint.h"
-#include "os/endpoint.h"
-#include "os/secret_file.h"
 
 #include <microhttpd.h>
 #include <netinet/in.h>

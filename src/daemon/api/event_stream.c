@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "event_stream.h"
 
+#include "base/os/clock.h"
 #include "daemon/http/stream.h"
-#include "os/clock.h"
 
 #include <ctype.h>
 #include <inttypes.h>

@@ -2,10 +2,10 @@
 #include "metrics.h"
 
 #include "api.h"
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/register/register_query.h"
 #include "daemon/verdict/monitor.h"
-#include "os/clock.h"
 
 #include "asyncactor/voting.h"
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
 #include "mute_routes.h"
 
+#include "base/format/exact_json.h"
+#include "base/os/buffer.h"
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/base/shared_traits.h"
 #include "daemon/register/mute_commands.h"
 #include "daemon/register/register_query.h"
-#include "format/exact_json.h"
-#include "os/buffer.h"
-#include "os/clock.h"
 
 #include <inttypes.h>
 #include <jansson.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "name_list.h"
 
+#include "base/os/clock.h"
 #include "daemon/http/stream.h"
-#include "os/clock.h"
 #include "presence/station_register.h"
 #include "tag_counts.h"
 

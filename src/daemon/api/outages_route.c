@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "outages_route.h"
 
+#include "base/os/background.h"
+#include "base/os/clock.h"
 #include "daemon/http/stream.h"
 #include "daemon/journal/journal.h"
 #include "daemon/journal/outages.h"
 #include "daemon/journal/segments.h"
 #include "daemon/register/register_query.h"
-#include "os/background.h"
-#include "os/clock.h"
 
 #include <ctype.h>
 #include <inttypes.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "presence_metrics.h"
 
+#include "base/os/clock.h"
 #include "daemon/http/stream.h"
 #include "daemon/register/register_query.h"
 #include "metrics.h"
-#include "os/clock.h"
 
 #include <ctype.h>
 #include <jansson.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "register_routes.h"
 
+#include "base/format/exact_json.h"
 #include "daemon/http/stream.h"
-#include "format/exact_json.h"
 #include "name_list.h"
 
 #include <jansson.h>

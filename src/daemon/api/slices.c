@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "slices.h"
 
+#include "base/os/clock.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/http/stream.h"
-#include "os/clock.h"
 
 #include <stdlib.h>
 #include <sys/queue.h>

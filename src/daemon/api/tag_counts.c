@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "tag_counts.h"
 
-#include "os/clock.h"
+#include "base/os/clock.h"
 
 #include <jansson.h>
 #include <sys/param.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "async_writer.h"
 
-#include "os/clock.h"
-#include "os/thread.h"
+#include "base/os/clock.h"
+#include "base/os/thread.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "atomic_file.h"
 
+#include "base/os/clock.h"
+#include "base/os/thread.h"
 #include "log.h"
-#include "os/clock.h"
-#include "os/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>

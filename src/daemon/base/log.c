@@ -2,8 +2,8 @@
 #include "log.h"
 
 #include "async_writer.h"
+#include "base/os/clock.h"
 #include "log_limit.h"
-#include "os/clock.h"
 
 #include <inttypes.h>
 #include <pthread.h>

@@ -4,7 +4,7 @@
 #define DAEMON_LOG_H
 
 #include "asyncactor/actor.h"
-#include "os/ratelimit.h"
+#include "base/os/ratelimit.h"
 
 // Call before logging anything.
 void log_open(void);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "program_output.h"
 
-#include "os/clock.h"
-#include "util/time_units.h"
+#include "base/os/clock.h"
+#include "base/util/time_units.h"
 
 #include <fcntl.h>
 #include <poll.h>

@@ -5,7 +5,7 @@
 #ifndef DAEMON_BASE_SHARED_TRAITS_H
 #define DAEMON_BASE_SHARED_TRAITS_H
 
-#include "os/buffer.h"
+#include "base/os/buffer.h"
 
 #include <jansson.h>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "config_file.h"
 
+#include "base/format/edit_distance.h"
 #include "config_scan.h"
-#include "format/edit_distance.h"
 #include "service_section.h"
 #include "spelling.h"
 

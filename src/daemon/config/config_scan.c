@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "config_scan.h"
 
-#include "format/duration.h"
+#include "base/format/duration.h"
 #include "service_section.h"
 
 #include <ctype.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "diagnostics.h"
 
-#include "util/utf8.h"
+#include "base/util/utf8.h"
 
 #include <stdarg.h>
 #include <stdbool.h>

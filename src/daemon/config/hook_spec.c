@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "hook_spec.h"
 
-#include "format/duration.h"
-#include "format/edit_distance.h"
+#include "base/format/duration.h"
+#include "base/format/edit_distance.h"
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 #include "parts.h"
 #include "spelling.h"
-#include "util/hash.h"
-#include "util/time_units.h"
 
 #include "asyncactor/actor.h"
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "named_files.h"
 
-#include "format/url.h"
-#include "os/secret_file.h"
+#include "base/format/url.h"
+#include "base/os/secret_file.h"
+#include "base/util/hash.h"
 #include "raw_values.h"
-#include "util/hash.h"
 
 #include <errno.h>
 #include <jansson.h>

@@ -2,7 +2,7 @@
 // Looks up options in the table, and parses and applies their values.
 #include "options.h"
 
-#include "format/edit_distance.h"
+#include "base/format/edit_distance.h"
 #include "spelling.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "redis_url.h"
 
-#include "format/url.h"
+#include "base/format/url.h"
 
 #include <stdbool.h>
 #include <string.h>

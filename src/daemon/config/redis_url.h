@@ -3,7 +3,7 @@
 #ifndef DAEMON_CONFIG_REDIS_URL_H
 #define DAEMON_CONFIG_REDIS_URL_H
 
-#include "os/secret_file.h"
+#include "base/os/secret_file.h"
 
 enum { REDIS_PART_MAX = 255 };
 

@@ -4,10 +4,10 @@
 #include "asyncactor/presence.h"
 #include "asyncactor/station.h"
 
-#include "format/shard_layout.h"
+#include "base/format/shard_layout.h"
+#include "base/util/time_units.h"
 #include "redis_url.h"
 #include "spelling.h"
-#include "util/time_units.h"
 
 #include "asyncactor/transport.h"
 #include "asyncactor/voting.h"

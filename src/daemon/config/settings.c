@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 #include "settings.h"
 
+#include "base/os/ip_prefix.h"
+#include "base/util/time_units.h"
 #include "command_line.h"
 #include "config_file.h"
-#include "os/ip_prefix.h"
 #include "raw_values.h"
-#include "util/time_units.h"
 
 #include "asyncactor/presence.h"
 #include "asyncactor/transport.h"

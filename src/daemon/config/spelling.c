@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "spelling.h"
 
-#include "format/duration.h"
-#include "format/words.h"
+#include "base/format/duration.h"
+#include "base/format/words.h"
 #include "options.h"
 
 #include <ctype.h>

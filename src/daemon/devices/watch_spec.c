@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "watch_spec.h"
 
-#include "format/duration.h"
-#include "util/hash.h"
-#include "util/time_units.h"
+#include "base/format/duration.h"
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 #include "watch_families.h"
 
 #include <jansson.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "child.h"
 
+#include "base/os/thread.h"
 #include "daemon/base/descriptors.h"
 #include "daemon/base/proxy_variables.h"
-#include "os/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,13 +5,13 @@
 #include "hook_event.h"
 #include "hooks.h"
 
+#include "base/format/exact_json.h"
+#include "base/util/time_units.h"
 #include "child.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
 #include "daemon/http/http_client.h"
-#include "format/exact_json.h"
-#include "util/time_units.h"
 
 #include <jansson.h>
 #include <stdio.h>

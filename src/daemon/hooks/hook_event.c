@@ -2,9 +2,9 @@
 // Event filters, and the conversion of an event to environment variables.
 #include "hook_event.h"
 
+#include "base/format/exact_json.h"
+#include "base/os/clock.h"
 #include "daemon/config/hook_spec.h"
-#include "format/exact_json.h"
-#include "os/clock.h"
 
 #include <ctype.h>
 #include <jansson.h>

@@ -6,10 +6,10 @@
 #include "hook_event.h"
 #include "hook_queue.h"
 
+#include "base/util/time_units.h"
 #include "child.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
-#include "util/time_units.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -8,9 +8,9 @@
 #include "hook_feed.h"
 #include "webhook.h"
 
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/uv_handle.h"
-#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

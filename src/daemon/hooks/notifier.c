@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "notifier.h"
 
+#include "base/os/clock.h"
+#include "base/util/utf8.h"
 #include "child.h"
 #include "daemon/base/log.h"
 #include "daemon/http/http_client.h"
 #include "hook_event.h"
 #include "hook_exec.h"
-#include "os/clock.h"
-#include "util/utf8.h"
 
 #include <errno.h>
 #include <jansson.h>

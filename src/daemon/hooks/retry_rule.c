@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "retry_rule.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <sys/param.h>
 

@@ -2,7 +2,7 @@
 #include "http_client.h"
 
 #include "asyncactor/actor.h"
-#include "os/secret_file.h"
+#include "base/os/secret_file.h"
 
 #include <curl/curl.h>
 #include <stdio.h>

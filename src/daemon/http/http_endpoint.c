@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "http_endpoint.h"
 
-#include "format/url.h"
-#include "os/endpoint.h"
+#include "base/format/url.h"
+#include "base/os/endpoint.h"
 
 #include <errno.h>
 #include <netdb.h>

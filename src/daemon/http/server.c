@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "server.h"
 
+#include "base/os/endpoint.h"
 #include "http_endpoint.h"
-#include "os/endpoint.h"
 #include "page/page.h"
 #include "stream.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "stream.h"
 
-#include "os/buffer.h"
+#include "base/os/buffer.h"
 
 #include <fcntl.h>
 #include <microhttpd.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "journal.h"
 
+#include "base/os/clock.h"
 #include "daemon/base/log.h"
-#include "os/clock.h"
 #include "segment_file.h"
 #include "segments.h"
 

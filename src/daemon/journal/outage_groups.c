@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "outage_groups.h"
 
+#include "base/os/clock.h"
 #include "daemon/base/shared_traits.h"
-#include "os/clock.h"
 #include "presence/station_absence.h"
 
 #include <stdlib.h>

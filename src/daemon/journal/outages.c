@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "outages.h"
 
+#include "base/os/buffer.h"
+#include "base/os/clock.h"
+#include "base/util/utf8.h"
 #include "daemon/base/shared_traits.h"
-#include "os/buffer.h"
-#include "os/clock.h"
 #include "outage_groups.h"
 #include "presence/station_absence.h"
-#include "util/utf8.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "segments.h"
 
+#include "base/os/clock.h"
+#include "base/os/thread.h"
 #include "daemon/base/log.h"
 #include "disk_room.h"
-#include "os/clock.h"
-#include "os/thread.h"
 #include "segment_file.h"
 
 #include <errno.h>

@@ -7,9 +7,9 @@
 #include "daemon/agent/module.h"
 #include "verdict_topic.h"
 
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 #include "daemon/agent/agent.h"
-#include "util/hash.h"
-#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <jansson.h>

@@ -4,14 +4,14 @@
 // own, so that a broker that denies these topics delays no event.
 #include "homeassistant.h"
 
+#include "base/os/clock.h"
+#include "base/util/hash.h"
 #include "daemon/agent/events_link.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
 #include "daemon/register/register_query.h"
 #include "daemon/register/summary_topic.h"
-#include "os/clock.h"
 #include "retained.h"
-#include "util/hash.h"
 
 #include <inttypes.h>
 #include <jansson.h>

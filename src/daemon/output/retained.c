@@ -3,8 +3,8 @@
 #include "retained.h"
 
 #include "asyncactor/sharding.h"
+#include "base/os/clock.h"
 #include "daemon/agent/role_state.h"
-#include "os/clock.h"
 
 #include <jansson.h>
 #include <stdio.h>

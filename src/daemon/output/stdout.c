@@ -3,10 +3,10 @@
 // oldest lines are dropped, and a `lost` event gives their number.
 #include "daemon/agent/agent.h"
 
+#include "base/os/clock.h"
 #include "daemon/base/async_writer.h"
 #include "daemon/base/log.h"
 #include "daemon/register/register_query.h"
-#include "os/clock.h"
 
 #include <inttypes.h>
 #include <jansson.h>

@@ -5,8 +5,8 @@
 #include "daemon/agent/role_state.h"
 #include "retained.h"
 
+#include "base/os/clock.h"
 #include "daemon/agent/uv_handle.h"
-#include "os/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

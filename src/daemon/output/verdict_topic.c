@@ -5,9 +5,9 @@
 #include "daemon/agent/module.h"
 #include "retained.h"
 
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/verdict/monitor.h"
-#include "os/clock.h"
 
 #include <jansson.h>
 #include <stdio.h>

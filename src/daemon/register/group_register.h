@@ -6,12 +6,12 @@
 #define DAEMON_REGISTER_GROUP_REGISTER_H
 
 #include "asyncactor/client.h"
+#include "base/os/clock.h"
 #include "daemon/agent/stored_record.h"
 #include "daemon/base/log.h"
 #include "daemon/output/retained.h"
 #include "mute_file.h"
 #include "mute_log.h"
-#include "os/clock.h"
 #include "presence/members/member_register.h"
 #include "presence/mutes/mute_exchange.h"
 #include "presence/station_publisher.h"

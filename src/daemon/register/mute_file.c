@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "mute_file.h"
 
+#include "base/util/time_units.h"
 #include "daemon/base/log.h"
-#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <jansson.h>

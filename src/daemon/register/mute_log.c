@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "mute_log.h"
 
+#include "base/os/clock.h"
+#include "base/util/hash.h"
 #include "daemon/base/log.h"
-#include "os/clock.h"
 #include "register_query.h"
-#include "util/hash.h"
 
 #include <inttypes.h>
 

@@ -2,8 +2,8 @@
 // Warns of agents of release 0.7.0 and older, which exchange neither rows nor mutes.
 #include "group_register.h"
 
+#include "base/util/byte_order.h"
 #include "daemon/config/diagnostics.h"
-#include "util/byte_order.h"
 
 #include <string.h>
 

@@ -3,12 +3,12 @@
 // does no harm to read a line that the snapshot already covers.
 #include "register_store.h"
 
+#include "base/util/time_units.h"
 #include "daemon/agent/stored_record.h"
 #include "daemon/base/atomic_file.h"
 #include "daemon/journal/segments.h"
 #include "presence/absence_record.h"
 #include "register_text.h"
-#include "util/time_units.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,12 +3,12 @@
 #include "group_register.h"
 
 #include "asyncactor/presence.h"
+#include "base/util/hash.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/events_link.h"
 #include "daemon/agent/file_wait.h"
 #include "daemon/agent/uv_handle.h"
 #include "presence/state_topics.h"
-#include "util/hash.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "register_store.h"
 
+#include "base/os/clock.h"
+#include "base/os/thread.h"
 #include "daemon/base/atomic_file.h"
 #include "daemon/journal/segments.h"
-#include "os/clock.h"
-#include "os/thread.h"
 #include "presence/absence_record.h"
 #include "register_text.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "register_text.h"
 
-#include "os/clock.h"
-#include "util/time_units.h"
+#include "base/os/clock.h"
+#include "base/util/time_units.h"
 
 #include <inttypes.h>
 #include <jansson.h>

@@ -2,8 +2,8 @@
 // The messages between the agents that keep stations, on PREFIX/GROUP/register.
 #include "group_register.h"
 
+#include "base/util/hash.h"
 #include "register_text.h"
-#include "util/hash.h"
 
 #include <string.h>
 

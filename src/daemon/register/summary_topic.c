@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "summary_topic.h"
 
+#include "base/util/hash.h"
 #include "group_register.h"
 #include "register_query.h"
-#include "util/hash.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The cause `files-changed`. A thread looks at the files that the agent has read, and after a
 // change a trial start (trial_start.h) checks them.
+#include "base/os/background.h"
+#include "base/util/hash.h"
 #include "daemon/agent/module.h"
 #include "daemon/base/log.h"
 #include "daemon/config/named_files.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/hooks/child.h"
-#include "os/background.h"
-#include "util/hash.h"
 #include "verdict/verdict.h"
 
 #include <glob.h>

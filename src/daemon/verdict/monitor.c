@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 #include "monitor.h"
 
+#include "base/format/exact_json.h"
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/register/register_query.h"
-#include "format/exact_json.h"
-#include "os/clock.h"
 #include "verdict_facts.h"
 #include "verdict_layer.h"
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "verdict_facts.h"
 
+#include "base/os/clock.h"
+#include "base/os/endpoint.h"
+#include "base/util/hash.h"
 #include "daemon/agent/agent.h"
 #include "daemon/register/register_query.h"
-#include "os/clock.h"
-#include "os/endpoint.h"
 #include "register_causes.h"
-#include "util/hash.h"
 #include "verdict_layer.h"
 
 #include "asyncactor/voting.h"

@@ -3,8 +3,8 @@
 #ifndef DAEMON_VERDICT_VERDICT_FACTS_H
 #define DAEMON_VERDICT_VERDICT_FACTS_H
 
+#include "base/util/recurrence.h"
 #include "daemon/agent/module.h"
-#include "util/recurrence.h"
 #include "verdict/verdict_rules.h"
 
 enum { ABSENT_MAX = 32, OBSERVERS_MAX = 128, DROP_REASONS_MAX = 32, HOSTS_MAX = 512 + ABSENT_MAX };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "watch_recall.h"
 
+#include "base/util/time_units.h"
 #include "daemon/devices/watch_reading.h"
-#include "util/time_units.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -2,12 +2,12 @@
 // A server for clients of bloc, a service that gives each client a unique index for sharding work.
 // All agents of a group provide the service together. Each client polls an agent over HTTP.
 
+#include "base/os/clock.h"
 #include "daemon/agent/module.h"
 #include "daemon/base/descriptors.h"
 #include "daemon/base/log.h"
 #include "daemon/http/http_endpoint.h"
 #include "daemon/http/server.h"
-#include "os/clock.h"
 #include "sessions.h"
 
 #include <errno.h>

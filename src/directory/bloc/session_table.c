@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "session_table.h"
 
-#include "util/hash.h"
+#include "base/util/hash.h"
 
 #include <string.h>
 

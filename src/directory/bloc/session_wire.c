@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "session_wire.h"
 
-#include "util/byte_order.h"
+#include "base/util/byte_order.h"
 
 #include <string.h>
 

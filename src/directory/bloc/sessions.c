@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "sessions.h"
 
+#include "base/util/time_units.h"
 #include "session_wire.h"
-#include "util/time_units.h"
 
 #include <stdio.h>
 #include <stdlib.h>

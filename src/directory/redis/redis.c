@@ -2,9 +2,9 @@
 // The state machine of a Redis connection: lookup, connect, handshake, requests and backoff.
 #include "redis.h"
 
-#include "os/backoff.h"
-#include "os/resolver.h"
-#include "os/secret_file.h"
+#include "base/os/backoff.h"
+#include "base/os/resolver.h"
+#include "base/os/secret_file.h"
 
 #include <errno.h>
 #include <netdb.h>

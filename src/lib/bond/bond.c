@@ -2,8 +2,8 @@
 // Makes redundant transports look like one: forwards each call to all transports, and forwards
 // their events to the link, filtered by the rules in bond/bond_rules.h.
 #include "bond.h"
+#include "base/os/clock.h"
 #include "bond_presence.h"
-#include "os/clock.h"
 
 #include <errno.h>
 #include <inttypes.h>

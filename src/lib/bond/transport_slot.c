@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Opens a transport with its own settings, and counts its packets and outages.
 #include "transport_slot.h"
-#include "os/clock.h"
+#include "base/os/clock.h"
 #include "transports/transports.h"
 #include "wire/transcode.h"
 

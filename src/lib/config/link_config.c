@@ -3,8 +3,8 @@
 #include "link_config.h"
 #include "asyncactor/client.h"
 #include "asyncactor/presence.h"
-#include "format/url.h"
-#include "os/endpoint.h"
+#include "base/format/url.h"
+#include "base/os/endpoint.h"
 #include "station/station_rules.h"
 #include "transports/retry_pace.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Splits a link's URL into scheme, login, host, port and options.
 #include "link_url.h"
+#include "base/format/url.h"
 #include "core/base/name.h"
-#include "format/url.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #ifndef LIB_CONFIG_LINK_URL_H
 #define LIB_CONFIG_LINK_URL_H
 
-#include "os/secret_file.h"
+#include "base/os/secret_file.h"
 
 #include <stddef.h>
 

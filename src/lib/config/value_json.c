@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Parses the JSON text of a node's value, which breaks ties in leader elections.
 #include "value_json.h"
+#include "base/format/cbor_json.h"
 #include "core/base/value.h"
-#include "format/cbor_json.h"
 
 #include <stdio.h>
 

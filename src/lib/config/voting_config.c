@@ -3,7 +3,7 @@
 
 #include "actor_config.h"
 #include "asyncactor/voting.h"
-#include "os/endpoint.h"
+#include "base/os/endpoint.h"
 
 #include <stdio.h>
 #include <stdlib.h>

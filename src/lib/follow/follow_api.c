@@ -2,11 +2,11 @@
 // actor_follow(): drives presence/follow_rules.c from a plain connection, in a thread of its own.
 #include "asyncactor/follow.h"
 
+#include "base/os/clock.h"
+#include "base/os/ratelimit.h"
+#include "base/os/thread.h"
 #include "follow_text.h"
 #include "lib/bond/transport_slot.h"
-#include "os/clock.h"
-#include "os/ratelimit.h"
-#include "os/thread.h"
 #include "transports/plain.h"
 
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "follow_text.h"
 
-#include "os/clock.h"
+#include "base/os/clock.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Serializes events as JSON. link/event_fields.c lists the fields.
 #include "asyncactor/actor.h"
-#include "format/decimal.h"
-#include "format/exact_json.h"
+#include "base/format/decimal.h"
+#include "base/format/exact_json.h"
+#include "base/os/clock.h"
 #include "lib/link/event_fields.h"
-#include "os/clock.h"
 
 #include <inttypes.h>
 #include <jansson.h>

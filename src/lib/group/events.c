@@ -2,8 +2,8 @@
 // Converts the engine's events to struct actor_event, and assigns log levels to its diagnostic
 // notes.
 #include "events.h"
-#include "format/cbor_json.h"
-#include "os/clock.h"
+#include "base/format/cbor_json.h"
+#include "base/os/clock.h"
 
 #include <string.h>
 

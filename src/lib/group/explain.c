@@ -2,7 +2,7 @@
 // Converts the election engine's events and diagnostics into the sentences that actor_why()
 // returns. Also formats protocol parameters for the log.
 #include "explain.h"
-#include "format/decimal.h"
+#include "base/format/decimal.h"
 
 #include <stdarg.h>
 #include <stdio.h>

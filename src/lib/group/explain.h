@@ -5,8 +5,8 @@
 #define LIB_GROUP_EXPLAIN_H
 
 #include "asyncactor/actor.h"
+#include "base/os/clock.h"
 #include "core/engine.h"
-#include "os/clock.h"
 
 enum explain_topic {
     EXPLAIN_LINK,

@@ -3,13 +3,13 @@
 #ifndef LIB_GROUP_GROUP_H
 #define LIB_GROUP_GROUP_H
 
+#include "base/os/ratelimit.h"
 #include "events.h"
 #include "explain.h"
 #include "group_voting.h"
 #include "lib/config/actor_config.h"
 #include "lib/link/link.h"
 #include "lib/link/send_window.h"
-#include "os/ratelimit.h"
 #include "peer_events.h"
 #include "record/recorder.h"
 #include "role_requests.h"

@@ -4,8 +4,8 @@
 #ifndef LIB_GROUP_GROUP_SHARDS_H
 #define LIB_GROUP_GROUP_SHARDS_H
 
+#include "base/format/shard_layout.h"
 #include "core/shards/shards.h"
-#include "format/shard_layout.h"
 #include "group.h"
 
 enum { SHARD_WINDOWS = 16 };

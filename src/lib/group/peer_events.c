@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Builds `peer` events from the metadata that other nodes announce, which must be validated first.
 #include "peer_events.h"
-#include "os/clock.h"
-#include "os/endpoint.h"
+#include "base/os/clock.h"
+#include "base/os/endpoint.h"
 
 #include <jansson.h>
 #include <stdlib.h>

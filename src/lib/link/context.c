@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The lock, the log and the random generator of a link.
 #include "context.h"
-#include "util/hash.h"
+#include "base/util/hash.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 // Recognizes floating (virtual) IP addresses by their short lifetime.
 #include "floating_address.h"
 
-#include "os/ip_prefix.h"
+#include "base/os/ip_prefix.h"
 
 #include <linux/rtnetlink.h>
 #include <stdbool.h>

@@ -2,7 +2,7 @@
 // Connects a transport to the groups that share it: deadlines, deferred work, the callbacks of the
 // transport and of the peer table, opening and closing.
 #include "link.h"
-#include "format/url.h"
+#include "base/format/url.h"
 #include "lib/seal/seal.h"
 #include "transports/transports.h"
 

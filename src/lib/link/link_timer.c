@@ -12,7 +12,7 @@
 // The check cannot see packets that a transport's thread has not read yet. A late timer suggests
 // that the process was paused, including that thread, so the timer first waits for GRACE_NS.
 #include "link_timer.h"
-#include "os/timer.h"
+#include "base/os/timer.h"
 
 #include <poll.h>
 

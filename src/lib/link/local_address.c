@@ -3,8 +3,8 @@
 // to announce.
 #include "local_address.h"
 
+#include "base/os/endpoint.h"
 #include "floating_address.h"
-#include "os/endpoint.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>

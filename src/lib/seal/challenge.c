@@ -2,7 +2,7 @@
 // Encodes and decodes handshakes. A handshake is a byte string under the first key, "seal", of a
 // CBOR or MessagePack map. Its offset is the same in both encodings, so no parser is needed.
 #include "challenge.h"
-#include "util/byte_order.h"
+#include "base/util/byte_order.h"
 
 enum {
     KEY_BYTES = 6,               // the encoded key "seal", and the type byte of its value

@@ -2,8 +2,8 @@
 // Detects replayed packets. For each process that sends to the group, tracks the packet counters,
 // the clock offset, and the challenge that verifies that the process is alive.
 #include "replay_guard.h"
+#include "base/util/time_units.h"
 #include "replay_window.h"
-#include "util/time_units.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Packet encryption: key files and the packet format.
 #include "seal.h"
-#include "os/secret_file.h"
-#include "util/byte_order.h"
+#include "base/os/secret_file.h"
+#include "base/util/byte_order.h"
 
 #include <sodium.h>
 #include <stdio.h>

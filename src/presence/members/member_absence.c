@@ -2,8 +2,8 @@
 // The absences of members. They begin with the leave, and have neither `absent` nor `cause`.
 #include "member_parts.h"
 
+#include "base/util/time_units.h"
 #include "presence/absence_record.h"
-#include "util/time_units.h"
 
 static bool is_join_pending(const struct register_entry *entry)
 {

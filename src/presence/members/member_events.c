@@ -3,8 +3,8 @@
 // claimed (rules T5, T7 and T8).
 #include "member_parts.h"
 
-#include "util/hash.h"
-#include "util/time_units.h"
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 
 enum {
     BATCHES_PER_GAP = 2, // limits the messages of a group in which many members change

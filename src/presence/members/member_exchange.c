@@ -2,9 +2,9 @@
 // The messages with which agents keep their rows of members alike (rule T6).
 #include "member_parts.h"
 
-#include "util/byte_order.h"
-#include "util/hash.h"
-#include "util/time_units.h"
+#include "base/util/byte_order.h"
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 
 static const char prefix[] = "rows:";
 

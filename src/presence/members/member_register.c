@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "member_parts.h"
 
+#include "base/util/time_units.h"
 #include "presence/state_topics.h"
-#include "util/time_units.h"
 
 enum {
     EARLY_GAPS = 8, // how much sooner another agent may see the same change

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "member_row.h"
 
-#include "util/hash.h"
-#include "util/time_units.h"
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 
 #include <string.h>
 #include <sys/param.h>

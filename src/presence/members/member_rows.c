@@ -2,8 +2,8 @@
 // How the rows of members change: by this agent's observations, and by the rows of other agents.
 #include "member_parts.h"
 
+#include "base/util/time_units.h"
 #include "presence/absence_record.h"
-#include "util/time_units.h"
 
 // --- Changes that the topic lacks ----------------------------------------------------------------
 

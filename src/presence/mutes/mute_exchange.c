@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "mute_exchange.h"
 
-#include "util/byte_order.h"
-#include "util/time_units.h"
+#include "base/util/byte_order.h"
+#include "base/util/time_units.h"
 
 #include <string.h>
 #include <sys/param.h>

@@ -4,7 +4,7 @@
 #ifndef SERVICE_RULES_FAILURE_SERIES_H
 #define SERVICE_RULES_FAILURE_SERIES_H
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <stdbool.h>
 #include <sys/param.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "feeding.h"
 
-#include "util/watchdog_times.h"
+#include "base/util/watchdog_times.h"
 
 enum feeding feeding_decide(const struct feeding_facts *facts, int64_t now_ns)
 {

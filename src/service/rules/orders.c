@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "orders.h"
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <stddef.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 // Tracks the members that could take over the service and this node's failed commands, and chooses
 // the next leader.
 #include "placement.h"
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <stddef.h>
 #include <string.h>

@@ -5,9 +5,9 @@
 #ifndef SERVICE_RULES_PLACEMENT_H
 #define SERVICE_RULES_PLACEMENT_H
 
+#include "base/util/time_units.h"
 #include "failure_series.h"
 #include "host_table.h"
-#include "util/time_units.h"
 
 // A leader waits this long before it hands over to a member that has just gained a runner that the
 // leader has never had. Runners are often started on all hosts at once, so the leader's own may be

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "probes.h"
 
+#include "base/util/time_units.h"
 #include "orders.h"
-#include "util/time_units.h"
 
 #include <string.h>
 #include <sys/param.h>

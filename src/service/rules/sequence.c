@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "sequence.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <stddef.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "service_state.h"
 
+#include "base/util/hash.h"
+#include "base/util/watchdog_times.h"
 #include "runner_table.h"
-#include "util/hash.h"
-#include "util/watchdog_times.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "shard_job.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <sys/param.h>
 

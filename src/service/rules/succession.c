@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "succession.h"
 
-#include "util/watchdog_times.h"
+#include "base/util/watchdog_times.h"
 
 #include <sys/param.h>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "command_referee.h"
 
+#include "base/util/time_units.h"
 #include "job_host.h"
-#include "util/time_units.h"
 
 #include <string.h>
 #include <sys/param.h>

@@ -2,8 +2,8 @@
 // The fleet's event loop, its faults, and each host's service manager.
 #include "job_host.h"
 
+#include "base/util/time_units.h"
 #include "sim/world/xalloc.h"
-#include "util/time_units.h"
 
 #include <assert.h>
 #include <sys/param.h>

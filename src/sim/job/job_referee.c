@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "job_referee.h"
 
+#include "base/util/time_units.h"
 #include "sim/world/xalloc.h"
-#include "util/time_units.h"
 
 #include <sys/param.h>
 

@@ -3,7 +3,7 @@
 // the lease and shuts down as daemon/groups.c and daemon/daemon.c do.
 #include "job_host.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -3,8 +3,8 @@
 // collects the facts, as daemon/verdict/verdict_facts.c does.
 #include "job_host.h"
 
+#include "base/util/time_units.h"
 #include "service/rules/service_verdict.h"
-#include "util/time_units.h"
 
 #include <string.h>
 #include <sys/param.h>

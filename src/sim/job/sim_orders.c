@@ -4,8 +4,8 @@
 // complete.
 #include "job_host.h"
 
+#include "base/util/time_units.h"
 #include "service/rules/progress_text.h"
-#include "util/time_units.h"
 
 #include <string.h>
 

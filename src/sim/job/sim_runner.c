@@ -3,7 +3,7 @@
 // of role/role.c and deadline.c; this file stands for the processes and sockets around them.
 #include "job_host.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <jansson.h>
 #include <string.h>

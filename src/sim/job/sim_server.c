@@ -3,7 +3,7 @@
 // service/host/serve/resource_report.c.
 #include "job_host.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #define REPEAT_NS (3 * NS_PER_S)
 

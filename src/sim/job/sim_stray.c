@@ -3,7 +3,7 @@
 // it, and the keeper's wait for those of other hosts (rule G5).
 #include "job_host.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #define INTERVAL_NS (10 * NS_PER_S)
 #define PROBE_MAX_NS NS_PER_S

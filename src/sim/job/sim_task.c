@@ -4,7 +4,7 @@
 // service/rules/sequence.c.
 #include "job_host.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <assert.h>
 #include <sys/param.h>

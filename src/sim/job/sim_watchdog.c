@@ -3,7 +3,7 @@
 // decisions are those of service/rules/feeding.c and service/rules/succession.c.
 #include "job_host.h"
 
-#include "util/watchdog_times.h"
+#include "base/util/watchdog_times.h"
 
 #include <sys/param.h>
 

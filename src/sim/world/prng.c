@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "prng.h"
 
+#include "base/util/hash.h"
 #include "core/base/name.h"
-#include "util/hash.h"
 
 // SplitMix64: a counter that advances by the golden ratio, followed by a mixing function.
 uint64_t prng_bits(struct prng *prng)

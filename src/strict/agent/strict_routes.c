@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
 #include "strict_routes.h"
 
+#include "base/format/cbor_json.h"
+#include "base/format/exact_json.h"
+#include "base/os/clock.h"
 #include "daemon/api/api_state.h"
 #include "daemon/api/auth.h"
 #include "daemon/api/control.h"
 #include "daemon/api/event_stream.h"
 #include "daemon/http/stream.h"
-#include "format/cbor_json.h"
-#include "format/exact_json.h"
-#include "os/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,9 +3,9 @@
 // leader's side, which appends the received calls to the Raft log.
 #include "calls.h"
 
+#include "base/util/byte_order.h"
+#include "base/util/time_units.h"
 #include "strict/replica/raft_codec.h"
-#include "util/byte_order.h"
-#include "util/time_units.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #ifndef STRICT_CLIENT_CALLS_H
 #define STRICT_CLIENT_CALLS_H
 
-#include "os/buffer.h"
+#include "base/os/buffer.h"
 #include "strict/replica/replica.h"
 
 #include <sys/queue.h>

@@ -2,8 +2,8 @@
 // Sends requests to the leader, and serves them on the leader.
 #include "leader_rpc.h"
 
+#include "base/util/byte_order.h"
 #include "strict/replica/raft_codec.h"
-#include "util/byte_order.h"
 
 enum { REQUEST_BYTES = 18, RESPONSE_BYTES = 18 };
 

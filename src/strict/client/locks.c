@@ -2,8 +2,8 @@
 // Queues, acquires and releases locks, and renews them with session keepalives.
 #include "locks.h"
 
-#include "util/byte_order.h"
-#include "util/time_units.h"
+#include "base/util/byte_order.h"
+#include "base/util/time_units.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Uses Paxos to agree on the first voting members of a new cluster.
 #include "bootstrap.h"
-#include "util/byte_order.h"
-#include "util/hash.h"
-#include "util/time_units.h"
+#include "base/util/byte_order.h"
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 
 #include <string.h>
 

@@ -2,8 +2,8 @@
 // Does the I/O for forming a new cluster: stores the Paxos state of bootstrap.h and exchanges it
 // with the other nodes. Can also create a single-member cluster.
 #include "bootstrap_driver.h"
+#include "base/util/time_units.h"
 #include "strict/replica/raft_codec.h"
-#include "util/time_units.h"
 
 #include <sodium.h>
 #include <string.h>

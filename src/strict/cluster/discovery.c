@@ -2,7 +2,7 @@
 // The text format of hellos (the announcements by which nodes discover each other), and the table
 // of discovered nodes.
 #include "discovery.h"
-#include "util/hex.h"
+#include "base/util/hex.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,11 +3,11 @@
 // automatically.
 #include "membership.h"
 
+#include "base/util/hex.h"
+#include "base/util/time_units.h"
 #include "peer_record.h"
 #include "promotion.h"
 #include "strict/replica/raft_codec.h"
-#include "util/hex.h"
-#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <sodium.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Describes and logs which members are unreachable, to explain why a group has no leader.
 #include "missing.h"
-#include "util/hash.h"
-#include "util/time_units.h"
+#include "base/util/hash.h"
+#include "base/util/time_units.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Implements `actorctl lock`.
+#include "base/os/clock.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "ctl/run/run_options.h"
 #include "ctl/run/runner.h"
-#include "os/clock.h"
 
 // actorctl waits this much longer for a lock than the agent does, so that the agent times out first
 // and can report the cause.

@@ -3,8 +3,8 @@
 // object, the cause and the remedy.
 #include "results.h"
 
+#include "base/format/exact_json.h"
 #include "ctl/cmd/rest.h"
-#include "format/exact_json.h"
 
 #include <stdlib.h>
 #include <string.h>

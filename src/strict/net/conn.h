@@ -3,10 +3,10 @@
 #ifndef STRICT_NET_CONN_H
 #define STRICT_NET_CONN_H
 
+#include "base/os/endpoint.h"
+#include "base/util/time_units.h"
 #include "framing.h"
-#include "os/endpoint.h"
 #include "secure_channel.h"
-#include "util/time_units.h"
 
 #include <sys/queue.h>
 

@@ -2,8 +2,8 @@
 // Splits a byte stream into frames or records, reassembling those that span several reads, and
 // writes frames.
 #include "framing.h"
+#include "base/util/byte_order.h"
 #include "mesh.h"
-#include "util/byte_order.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #ifndef STRICT_NET_FRAMING_H
 #define STRICT_NET_FRAMING_H
 
-#include "os/buffer.h"
+#include "base/os/buffer.h"
 
 #include <uv.h>
 

@@ -2,11 +2,11 @@
 // Maintains one connection to each other member: accepts connections, connects with backoff, and
 // closes duplicate connections.
 #include "mesh.h"
+#include "base/os/ratelimit.h"
+#include "base/os/resolver.h"
+#include "base/util/hash.h"
 #include "conn.h"
 #include "mesh_peers.h"
-#include "os/ratelimit.h"
-#include "os/resolver.h"
-#include "util/hash.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Parses the endpoints of members, and opens the listening socket.
 #include "mesh_address.h"
-#include "format/url.h"
+#include "base/format/url.h"
 #include "mesh.h"
 
 #include <errno.h>

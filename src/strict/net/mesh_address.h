@@ -3,7 +3,7 @@
 #ifndef STRICT_NET_MESH_ADDRESS_H
 #define STRICT_NET_MESH_ADDRESS_H
 
-#include "os/endpoint.h"
+#include "base/os/endpoint.h"
 
 #include <stddef.h>
 #include <stdint.h>

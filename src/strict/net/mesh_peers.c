@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The peer table, a sorted array.
 #include "mesh_peers.h"
+#include "base/os/resolver.h"
 #include "conn.h"
-#include "os/resolver.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,8 +3,8 @@
 #ifndef STRICT_NET_MESH_PEERS_H
 #define STRICT_NET_MESH_PEERS_H
 
+#include "base/os/backoff.h"
 #include "mesh_address.h"
-#include "os/backoff.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The handshake and record encryption of the secure channel; secure_channel.h describes the format.
 #include "secure_channel.h"
-#include "util/byte_order.h"
+#include "base/util/byte_order.h"
 
 #include <string.h>
 

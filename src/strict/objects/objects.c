@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "objects.h"
 
+#include "base/util/time_units.h"
 #include "command.h"
 #include "restore.h"
 #include "strict/objects/base/registry.h"
@@ -8,7 +9,6 @@
 #include "strict/objects/base/session.h"
 #include "strict/objects/base/waiters.h"
 #include "strict/objects/types/types.h"
-#include "util/time_units.h"
 
 #include <string.h>
 

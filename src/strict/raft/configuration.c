@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "configuration.h"
 
+#include "base/util/byte_order.h"
 #include "raft_state.h"
-#include "util/byte_order.h"
 
 #include <assert.h>
 

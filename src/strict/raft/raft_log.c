@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "raft_log.h"
 
+#include "base/util/time_units.h"
 #include "raft_state.h"
-#include "util/time_units.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "term.h"
 
+#include "base/util/hash.h"
 #include "configuration.h"
 #include "output.h"
-#include "util/hash.h"
 
 #include <assert.h>
 

@@ -2,9 +2,9 @@
 // Log compaction policy. The in-memory log has a fixed capacity, so old entries are discarded soon
 // after they are durable. The stored log is truncated only by a snapshot. A snapshot writes the
 // whole state, so the interval between snapshots grows with the size of the state.
-#include "os/clock.h"
+#include "base/os/clock.h"
+#include "base/util/time_units.h"
 #include "replica_internal.h"
-#include "util/time_units.h"
 
 #include <syslog.h>
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Saves the replica's state to the store, and restores the state at start.
-#include "os/clock.h"
+#include "base/os/clock.h"
+#include "base/util/byte_order.h"
+#include "base/util/hash.h"
 #include "raft_codec.h"
 #include "replica_internal.h"
-#include "util/byte_order.h"
-#include "util/hash.h"
 
 #include <assert.h>
 #include <limits.h>

@@ -2,8 +2,8 @@
 // Encodes and decodes Raft messages and member lists. All integers are big-endian.
 #include "raft_codec.h"
 
-#include "util/byte_order.h"
-#include "util/time_units.h"
+#include "base/util/byte_order.h"
+#include "base/util/time_units.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef STRICT_REPLICA_RAFT_CODEC_H
 #define STRICT_REPLICA_RAFT_CODEC_H
 
-#include "os/buffer.h"
+#include "base/os/buffer.h"
 #include "strict/raft/raft.h"
 
 enum frame_type {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Feeds inputs to the Raft state machine and carries out its outputs (effects), such as sending
 // messages. Applies committed entries to the replicated objects.
-#include "os/clock.h"
+#include "base/os/clock.h"
 #include "raft_codec.h"
 #include "replica_internal.h"
 

@@ -3,7 +3,7 @@
 // each I/O phase of the event loop.
 #include "replica_internal.h"
 
-#include "os/timer.h"
+#include "base/os/timer.h"
 #include "raft_codec.h"
 
 #include <sodium.h>

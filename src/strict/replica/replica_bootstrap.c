@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Makes the replica part of a cluster: joins an existing cluster, starts a new one, or forces a
 // new cluster after the quorum is lost.
-#include "os/clock.h"
+#include "base/os/clock.h"
 #include "replica_internal.h"
 
 #include <assert.h>

@@ -2,8 +2,8 @@
 // Creates, sends and receives snapshots in chunks.
 #include "snapshots.h"
 
+#include "base/util/byte_order.h"
 #include "raft_codec.h"
-#include "util/byte_order.h"
 
 #include <assert.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #ifndef STRICT_REPLICA_SNAPSHOTS_H
 #define STRICT_REPLICA_SNAPSHOTS_H
 
-#include "os/buffer.h"
+#include "base/os/buffer.h"
 #include "strict/net/mesh.h"
 #include "strict/objects/objects.h"
 #include "strict/raft/raft.h"

@@ -4,8 +4,8 @@
 #include "files.h"
 #include "store.h"
 
-#include "util/byte_order.h"
-#include "util/hash.h"
+#include "base/util/byte_order.h"
+#include "base/util/hash.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,8 +2,8 @@
 // The SQL that creates and migrates a store, and the checksum of a row.
 #include "store_schema.h"
 
-#include "util/byte_order.h"
-#include "util/hash.h"
+#include "base/util/byte_order.h"
+#include "base/util/hash.h"
 
 #include <stdbool.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "world.h"
 
-#include "util/time_units.h"
+#include "base/util/time_units.h"
 
 #include <check.h>
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 // The broker, the devices and the clock.
 #include "site.h"
 
-#include "util/hash.h"
+#include "base/util/hash.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,11 +4,11 @@
 #ifndef TESTS_SIM_MONTHS_SITE_H
 #define TESTS_SIM_MONTHS_SITE_H
 
+#include "base/util/time_units.h"
 #include "presence/flush_rule.h"
 #include "presence/members/member_register.h"
 #include "presence/state_topics.h"
 #include "presence/station_publisher.h"
-#include "util/time_units.h"
 
 #include <sys/param.h>
 

@@ -4,7 +4,7 @@
 #ifndef TRANSPORTS_MQTT_NET_BROKER_PROBE_H
 #define TRANSPORTS_MQTT_NET_BROKER_PROBE_H
 
-#include "os/background.h"
+#include "base/os/background.h"
 #include "tls.h"
 
 enum probe_depth {

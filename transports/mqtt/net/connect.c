@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "connect.h"
 
-#include "format/url.h"
+#include "base/format/url.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

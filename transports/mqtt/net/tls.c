@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "tls.h"
-#include "os/endpoint.h"
+#include "base/os/endpoint.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "tls_watch.h"
 
-#include "os/clock.h"
-#include "util/time_units.h"
+#include "base/os/clock.h"
+#include "base/util/time_units.h"
 
 #include <stdio.h>
 #include <sys/param.h>

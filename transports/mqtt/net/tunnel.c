@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "tunnel.h"
 
+#include "base/os/endpoint.h"
+#include "base/os/thread.h"
 #include "broker_socket.h"
-#include "os/endpoint.h"
-#include "os/thread.h"
 
 #include <errno.h>
 #include <poll.h>

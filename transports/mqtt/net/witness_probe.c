@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "witness_probe.h"
 
-#include "os/resolver.h"
+#include "base/os/resolver.h"
 #include "transports/common/host.h"
 
 #include <netdb.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "ocf_metadata.h"
 
+#include "base/format/duration.h"
 #include "daemon/base/program_output.h"
-#include "format/duration.h"
 
 #include <expat.h>
 #include <stdio.h>

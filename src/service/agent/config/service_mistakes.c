@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "service_mistakes.h"
 
+#include "base/os/ip_prefix.h"
 #include "daemon/config/raw_values.h"
-#include "os/ip_prefix.h"
 
 #include <jansson.h>
 #include <stdio.h>

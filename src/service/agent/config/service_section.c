@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "daemon/config/service_section.h"
 
+#include "base/format/duration.h"
+#include "base/format/shard_layout.h"
+#include "base/os/ip_prefix.h"
+#include "base/util/watchdog_times.h"
 #include "daemon/config/hook_spec.h"
 #include "daemon/config/spelling.h"
-#include "format/duration.h"
-#include "format/shard_layout.h"
-#include "os/ip_prefix.h"
-#include "util/watchdog_times.h"
 
 #include <jansson.h>
 #include <net/if.h>

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "services.h"
 
+#include "base/os/ip_prefix.h"
+#include "base/os/path.h"
+#include "base/os/watchdog_device.h"
+#include "base/util/watchdog_times.h"
 #include "daemon/base/program_output.h"
 #include "daemon/config/raw_values.h"
 #include "ocf_metadata.h"
-#include "os/ip_prefix.h"
-#include "os/path.h"
-#include "os/watchdog_device.h"
-#include "util/watchdog_times.h"
 
 #include "asyncactor/voting.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "voting_mistakes.h"
 
+#include "base/format/url.h"
 #include "daemon/config/raw_values.h"
-#include "format/url.h"
 
 #include "asyncactor/voting.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "clean_stop.h"
 
-#include "os/clock.h"
+#include "base/os/clock.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "holds.h"
 
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/hooks/hooks.h"
-#include "os/clock.h"
 #include "runners.h"
 #include "service/rules/address_order.h"
 

@@ -3,6 +3,7 @@
 // members' announcements and the reports of the local runners, and executes its effects.
 #include "runners.h"
 
+#include "base/os/clock.h"
 #include "clean_stop.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/stored_record.h"
@@ -10,7 +11,6 @@
 #include "daemon/config/raw_values.h"
 #include "daemon/http/stream.h"
 #include "frozen.h"
-#include "os/clock.h"
 #include "service/rules/placer.h"
 #include "service/rules/service_state.h"
 

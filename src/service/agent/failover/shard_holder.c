@@ -2,14 +2,14 @@
 #include "shard_holder.h"
 
 #include "asyncactor/sharding.h"
+#include "base/format/shard_layout.h"
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/hooks/hooks.h"
 #include "daemon/http/stream.h"
-#include "format/shard_layout.h"
-#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

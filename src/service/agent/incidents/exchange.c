@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "exchange.h"
 
-#include "os/backoff.h"
-#include "os/clock.h"
-#include "util/hash.h"
+#include "base/os/backoff.h"
+#include "base/os/clock.h"
+#include "base/util/hash.h"
 
 #include <string.h>
 #include <sys/param.h>

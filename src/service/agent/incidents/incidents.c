@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "incidents.h"
 
+#include "base/os/clock.h"
+#include "base/util/hash.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/stored_record.h"
 #include "daemon/agent/uv_handle.h"
@@ -8,14 +10,12 @@
 #include "daemon/config/raw_values.h"
 #include "daemon/hooks/hooks.h"
 #include "daemon/verdict/monitor.h"
-#include "os/clock.h"
 #include "outbox.h"
 #include "service/agent/failover/group_mode.h"
 #include "service/agent/failover/shard_holder.h"
 #include "service/rules/orders.h"
 #include "tenure.h"
 #include "transition.h"
-#include "util/hash.h"
 
 #include <stdlib.h>
 #include <string.h>

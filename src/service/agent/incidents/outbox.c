@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "outbox.h"
 
+#include "base/format/exact_json.h"
+#include "base/os/clock.h"
 #include "daemon/agent/events_link.h"
 #include "daemon/base/log.h"
 #include "daemon/hooks/hook_event.h"
 #include "daemon/hooks/notifier.h"
 #include "daemon/output/retained.h"
-#include "format/exact_json.h"
-#include "os/clock.h"
 #include "verdict/verdict.h"
 
 #include "asyncactor/client.h"

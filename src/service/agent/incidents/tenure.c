@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "tenure.h"
 
-#include "os/clock.h"
+#include "base/os/clock.h"
 #include "service/agent/failover/runners.h"
 #include "service/rules/orders.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "transition.h"
 
-#include "os/clock.h"
+#include "base/os/clock.h"
 #include "service/agent/failover/runners.h"
 
 // A stop or start that takes longer is reported after all. This exceeds the default `grace`.

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 #include "local_service.h"
 
+#include "base/util/hash.h"
 #include "daemon/agent/agent.h"
 #include "service/agent/failover/runners.h"
 #include "service/agent/failover/shard_holder.h"
 #include "service/rules/service_state.h"
-#include "util/hash.h"
 
 static int64_t shard_flags(const struct agent_group *group)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "orders_driver.h"
 
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/maintenance.h"
 #include "daemon/agent/stored_record.h"
@@ -9,7 +10,6 @@
 #include "daemon/verdict/monitor.h"
 #include "local_service.h"
 #include "orders_json.h"
-#include "os/clock.h"
 #include "planned_move.h"
 #include "service/agent/failover/runners.h"
 #include "service/agent/failover/shard_holder.h"

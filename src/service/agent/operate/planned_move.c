@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "planned_move.h"
 
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
-#include "os/clock.h"
 #include "service/agent/failover/runners.h"
 #include "service/rules/service_verdict.h"
 

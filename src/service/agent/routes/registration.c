@@ -3,15 +3,15 @@
 
 #include "daemon/api/auth.h"
 
+#include "base/os/clock.h"
+#include "base/util/time_units.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
-#include "os/clock.h"
 #include "service/agent/failover/holds.h"
 #include "service/agent/failover/runners.h"
 #include "service/agent/incidents/incidents.h"
 #include "service/agent/operate/orders_driver.h"
 #include "service/rules/service_state.h"
-#include "util/time_units.h"
 
 #include <jansson.h>
 #include <stdio.h>

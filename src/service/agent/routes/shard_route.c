@@ -5,9 +5,9 @@
 #include "daemon/api/event_stream.h"
 
 #include "asyncactor/sharding.h"
+#include "base/format/exact_json.h"
+#include "base/os/clock.h"
 #include "daemon/http/stream.h"
-#include "format/exact_json.h"
-#include "os/clock.h"
 #include "service/agent/failover/shard_holder.h"
 
 #include <stdio.h>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Collects the facts for service_verdict.h, and extends the agent's verdict with the result.
 #include "asyncactor/sharding.h"
+#include "base/format/shard_layout.h"
+#include "base/os/clock.h"
 #include "daemon/agent/agent.h"
 #include "daemon/verdict/verdict_facts.h"
 #include "daemon/verdict/verdict_layer.h"
-#include "format/shard_layout.h"
-#include "os/clock.h"
 #include "service/agent/config/voting_mistakes.h"
 #include "service/agent/failover/runners.h"
 #include "service/agent/failover/shard_holder.h"

@@ -2,10 +2,10 @@
 // The cause `state-unwritable`. A host with a service stores orders, `disable` and failed starts,
 // so its state directory must work before any of them happens. The test spares an SD card by not
 // writing.
+#include "base/os/background.h"
+#include "base/os/clock.h"
+#include "base/util/time_units.h"
 #include "daemon/agent/module.h"
-#include "os/background.h"
-#include "os/clock.h"
-#include "util/time_units.h"
 #include "verdict/verdict.h"
 
 #include <errno.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Orders for the whole group. The agent carries them out, and these commands print its progress.
+#include "base/os/clock.h"
 #include "ctl/cmd/escape.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
-#include "os/clock.h"
 
 #include <signal.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Implements `actorctl shards` and `actorctl shard-of`.
+#include "base/format/shard_layout.h"
 #include "ctl/cmd/columns.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
-#include "format/shard_layout.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -2,9 +2,9 @@
 // The resources that run a program of the service's own: its foreground command, and its checks.
 #include "resource.h"
 
+#include "base/os/path.h"
+#include "base/util/time_units.h"
 #include "ctl/run/subprocess.h"
-#include "os/path.h"
-#include "util/time_units.h"
 
 #include <curl/curl.h>
 #include <errno.h>

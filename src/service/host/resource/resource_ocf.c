@@ -2,8 +2,8 @@
 // A resource that an OCF resource agent controls (Open Cluster Framework, resource agent API 1.1).
 #include "resource.h"
 
+#include "base/util/time_units.h"
 #include "ctl/run/subprocess.h"
-#include "util/time_units.h"
 
 #include <inttypes.h>
 #include <stdio.h>

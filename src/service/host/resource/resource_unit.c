@@ -2,8 +2,8 @@
 // A systemd unit, with the units that are tied to it.
 #include "resource.h"
 
+#include "base/os/clock.h"
 #include "ctl/run/subprocess.h"
-#include "os/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 // The floating addresses of a service, as one resource.
 #include "resource.h"
 
-#include "os/clock.h"
+#include "base/os/clock.h"
 
 static void read_addresses(const struct resource *resource, struct address_set *set)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // `actorctl serve`: runs the services that the configuration file declares, and applies reloads.
+#include "base/util/time_units.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/client/subscribe.h"
 #include "ctl/cmd/handlers.h"
@@ -11,7 +12,6 @@
 #include "reload_plan.h"
 #include "service/host/watchdog/watchdog.h"
 #include "standby_watch.h"
-#include "util/time_units.h"
 
 #include <errno.h>
 #include <fcntl.h>

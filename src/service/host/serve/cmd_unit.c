@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 // `actorctl unit`: validates the systemd unit's name, and runs the unit while this node is the
 // leader.
+#include "base/util/time_units.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "ctl/run/runner.h"
 #include "keeper.h"
 #include "standby_watch.h"
-#include "util/time_units.h"
 
 #include <errno.h>
 #include <signal.h>

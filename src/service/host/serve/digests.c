@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "digests.h"
 
-#include "os/ip_prefix.h"
-#include "util/hash.h"
+#include "base/os/ip_prefix.h"
+#include "base/util/hash.h"
 
 #include <errno.h>
 #include <fcntl.h>

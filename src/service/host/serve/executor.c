@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "executor.h"
 
+#include "base/os/clock.h"
 #include "guardian.h"
-#include "os/clock.h"
 #include "reload_plan.h"
 
 #include <errno.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "inspection.h"
 
+#include "base/os/clock.h"
+#include "base/os/ip_prefix.h"
 #include "digests.h"
 #include "loadable.h"
-#include "os/clock.h"
-#include "os/ip_prefix.h"
 #include "service/host/unit/unit_files.h"
 
 #include <errno.h>

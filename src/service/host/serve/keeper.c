@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "keeper.h"
 
+#include "base/os/clock.h"
 #include "executor.h"
-#include "os/clock.h"
 #include "resource_report.h"
 
 #include <sys/prctl.h>

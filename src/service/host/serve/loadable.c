@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "loadable.h"
 
-#include "os/path.h"
+#include "base/os/path.h"
 
 #include <fcntl.h>
 #include <limits.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "resource_report.h"
 
+#include "base/os/clock.h"
+#include "base/util/hash.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/run/runner_registration.h"
-#include "os/clock.h"
-#include "util/hash.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 #include "standby_watch.h"
 
+#include "base/os/clock.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/run/runner_registration.h"
 #include "executor.h"
 #include "guardian.h"
-#include "os/clock.h"
 #include "resource_report.h"
 #include "service/host/shards/shard_runner.h"
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "shard_runner.h"
 
+#include "base/os/path.h"
+#include "base/os/timer.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/client/subscribe.h"
 #include "ctl/run/process_tree.h"
 #include "ctl/run/supervisor.h"
-#include "os/path.h"
-#include "os/timer.h"
 #include "service/rules/shard_job.h"
 
 #include <errno.h>

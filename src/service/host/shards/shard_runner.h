@@ -4,8 +4,8 @@
 #ifndef SERVICE_HOST_SHARDS_SHARD_RUNNER_H
 #define SERVICE_HOST_SHARDS_SHARD_RUNNER_H
 
+#include "base/format/shard_layout.h"
 #include "ctl/run/runner.h"
-#include "format/shard_layout.h"
 
 // `text` is the source of `layout`. Uses `group`, `grace_ns` and `task` of the settings, and
 // returns actorctl's exit status. `program` is that of a declared service, or NULL. With it, the

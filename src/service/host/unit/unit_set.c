@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "unit_set.h"
 
+#include "base/os/clock.h"
 #include "ctl/run/subprocess.h"
-#include "os/clock.h"
 #include "unit_bus.h"
 #include "unit_cgroup.h"
 

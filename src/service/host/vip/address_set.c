@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "address_set.h"
 
+#include "base/os/clock.h"
 #include "neighbors.h"
 #include "netdev.h"
-#include "os/clock.h"
 
 #include <errno.h>
 #include <stdio.h>

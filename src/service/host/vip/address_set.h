@@ -4,8 +4,8 @@
 #ifndef SERVICE_HOST_VIP_ADDRESS_SET_H
 #define SERVICE_HOST_VIP_ADDRESS_SET_H
 
+#include "base/os/ip_prefix.h"
 #include "netdev.h"
-#include "os/ip_prefix.h"
 
 #include <net/if.h>
 

@@ -2,11 +2,11 @@
 // `actorctl vip`: checks the address and the network device, and holds the floating IP address
 // while this node is the leader.
 #include "address_set.h"
+#include "base/os/clock.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "ctl/run/runner.h"
-#include "os/clock.h"
 
 #include <errno.h>
 #include <signal.h>

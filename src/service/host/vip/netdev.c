@@ -2,7 +2,7 @@
 // The rtnetlink requests for devices, addresses and routes.
 #include "netdev.h"
 
-#include "util/hash.h"
+#include "base/util/hash.h"
 
 #include <errno.h>
 #include <libmnl/libmnl.h>

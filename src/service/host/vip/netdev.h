@@ -4,7 +4,7 @@
 #ifndef SERVICE_HOST_VIP_NETDEV_H
 #define SERVICE_HOST_VIP_NETDEV_H
 
-#include "os/ip_prefix.h"
+#include "base/os/ip_prefix.h"
 
 #include <net/ethernet.h>
 #include <stddef.h>

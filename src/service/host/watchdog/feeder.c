@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "feeder.h"
 
-#include "os/clock.h"
-#include "os/watchdog_device.h"
+#include "base/os/clock.h"
+#include "base/os/watchdog_device.h"
 
 #include <errno.h>
 #include <fcntl.h>

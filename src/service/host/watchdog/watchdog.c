@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "watchdog.h"
 
-#include "os/watchdog_device.h"
+#include "base/os/watchdog_device.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "bytes.h"
 
-#include "util/byte_order.h"
-#include "util/hash.h"
+#include "base/util/byte_order.h"
+#include "base/util/hash.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "object_item.h"
 
-#include "format/cbor_reader.h"
+#include "base/format/cbor_reader.h"
+#include "base/util/byte_order.h"
+#include "base/util/utf8.h"
 #include "strict/objects/objects.h"
-#include "util/byte_order.h"
-#include "util/utf8.h"
 
 #include <string.h>
 

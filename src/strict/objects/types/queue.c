@@ -8,7 +8,7 @@
 #include "strict/objects/base/waiters.h"
 #include "types.h"
 
-#include "util/byte_order.h"
+#include "base/util/byte_order.h"
 
 #include <string.h>
 
