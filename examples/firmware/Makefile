@@ -10,12 +10,12 @@ OUT = .
 CC = arm-none-eabi-gcc
 CFLAGS = -std=gnu11 -Os -fno-inline-functions-called-once -fno-partial-inlining -fno-tree-dominator-opts -flto \
 	-mcpu=cortex-m4 -mthumb -ffunction-sections -fdata-sections -DNDEBUG $(LIMITS) \
-	-I$(TOP)/src/firmware -I$(TOP)/include -I$(TOP)/src
+	-I$(TOP)/src/core/firmware -I$(TOP)/include -I$(TOP)/src
 # The firmware leaves out checkpoints, the steady leader and the member list.
 CORE = $(filter-out %/checkpoint.c %/lease_query.c %/roster.c,$(wildcard $(addprefix $(TOP)/src/, \
 	core/*.c core/base/*.c core/election/*.c core/membership/failure_detector.c \
-	core/membership/node_cache.c wire/decode.c wire/encode.c wire/schema.c \
-	base/format/cbor_reader.c firmware/*.c)))
+	core/membership/node_cache.c core/wire/decode.c core/wire/encode.c core/wire/schema.c \
+	base/format/cbor_reader.c core/firmware/*.c)))
 OBJECTS = $(patsubst $(TOP)/%.c,$(OUT)/%.o,$(CORE))
 
 all: $(OUT)/firmware.elf $(OUT)/core.elf

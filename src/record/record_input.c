@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "record_input.h"
 
-#include "wire/codec.h"
+#include "core/wire/codec.h"
 
 #include <string.h>
 

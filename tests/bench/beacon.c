@@ -4,9 +4,9 @@
 // Prints numbers for people. Asserts nothing, since times on a busy machine mean nothing:
 // `instructions` counts what this program does for `beacon COUNT`, and that is the same everywhere.
 #include "core/engine.h"
+#include "core/wire/codec.h"
 #include "lib/seal/seal.h"
 #include "record/recorder.h"
-#include "wire/codec.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 //                                   callgrind (--toggle-collect=deliver_packet)
 #include "asyncactor/actor.h"
 #include "asyncactor/transport.h"
-#include "wire/codec.h"
+#include "core/wire/codec.h"
 
 #include <malloc.h>
 #include <stdio.h>

@@ -2,9 +2,9 @@
 // Fuzzes the decoder (M2, I7). The input is read twice: as a packet, and as three values, whose
 // lengths stand in its first two bytes.
 #include "base/format/cbor_json.h"
+#include "core/wire/codec.h"
 #include "lib/config/value_json.h"
 #include "message_checks.h"
-#include "wire/codec.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Fuzzes packets that come as MessagePack (M2, I7): the input is turned into CBOR; what the decoder
 // then accepts says the same after it was written as MessagePack and read again.
+#include "core/wire/codec.h"
+#include "core/wire/transcode.h"
 #include "message_checks.h"
-#include "wire/codec.h"
-#include "wire/transcode.h"
 
 #include <assert.h>
 #include <stdlib.h>

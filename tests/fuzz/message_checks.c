@@ -2,7 +2,7 @@
 #include "message_checks.h"
 
 #include "core/shards/shard_set.h"
-#include "wire/codec.h"
+#include "core/wire/codec.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,9 +3,9 @@
 // that was cut or changed is refused or comes out otherwise. The one that is recorded is "m", in a
 // group with "a" and "b", whose beacons it hears.
 #include "core/checkpoint.h"
+#include "core/wire/codec.h"
 #include "record/recorder.h"
 #include "sim/replay.h"
-#include "wire/codec.h"
 
 #include <check.h>
 #include <signal.h>

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "core/engine.h"
+#include "core/wire/codec.h"
 #include "record/recorder.h"
-#include "wire/codec.h"
 
 enum { NODES = 5, NAMES = 4, BEACONS = 1000 };
 

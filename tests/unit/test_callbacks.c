@@ -2,10 +2,10 @@
 // What a program may do in a callback, as the table of doc/library.md has it: each row does one
 // thing when this node is tagged, and sees what counts at once, and what comes after the callback.
 #include "asyncactor/actor.h"
+#include "core/wire/codec.h"
 #include "fake.h"
 #include "lib/group/group.h"
 #include "time_syscalls.h"
-#include "wire/codec.h"
 
 #include <check.h>
 #include <signal.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The library's confirmed joins and leaves, on a fake broker and in virtual time.
 #include "asyncactor/presence.h"
+#include "core/wire/codec.h"
 #include "fake.h"
 #include "lib/group/group.h"
 #include "time_syscalls.h"
-#include "wire/codec.h"
 
 #include <check.h>
 #include <stdio.h>

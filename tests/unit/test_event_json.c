@@ -11,8 +11,8 @@
 #include "base/format/cbor_json.h"
 #include "base/format/decimal.h"
 #include "core/base/value.h"
+#include "core/wire/codec.h"
 #include "lib/config/value_json.h"
-#include "wire/codec.h"
 
 // --- Values ------------------------------------------------------------------------------------
 

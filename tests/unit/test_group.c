@@ -3,10 +3,10 @@
 // wishes, asks for its index, says that it has stopped or will be away, and hands its turn over;
 // also from inside a callback. The transport is a fake one, which writes down what is sent.
 #include "asyncactor/actor.h"
+#include "core/wire/codec.h"
 #include "fake.h"
 #include "lib/link/link.h"
 #include "time_syscalls.h"
-#include "wire/codec.h"
 
 #include <check.h>
 #include <stdarg.h>

@@ -2,12 +2,12 @@
 // A node of release 0.2.0 gets one warning in a plain, an encrypted and a strict group (O1, K1,
 // Q19). The transport is a fake one.
 #include "asyncactor/strict.h"
+#include "core/wire/codec.h"
 #include "fake.h"
 #include "lib/link/link.h"
 #include "lib/seal/seal.h"
 #include "strict/cluster/bootstrap.h"
 #include "strict/replica/raft_codec.h"
-#include "wire/codec.h"
 
 #include <check.h>
 #include <stdio.h>

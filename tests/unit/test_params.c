@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/codec.h"
+#include "core/wire/codec.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 #define MS (NS_PER_S / 1000)

@@ -5,8 +5,8 @@
 #include "asyncactor/actor.h"
 #include "asyncactor/sharding.h"
 #include "base/format/shard_layout.h"
+#include "core/wire/codec.h"
 #include "service/rules/shard_job.h"
-#include "wire/codec.h"
 
 #include <stdio.h>
 #include <stdlib.h>

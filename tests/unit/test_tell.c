@@ -2,9 +2,9 @@
 // Tests the words that programs of a group tell each other (S6). These reach the programs of other
 // nodes and nobody else, and never the engine. The transport is a fake one.
 #include "asyncactor/actor.h"
+#include "core/wire/codec.h"
 #include "fake.h"
 #include "lib/link/link.h"
-#include "wire/codec.h"
 
 #include <check.h>
 #include <errno.h>

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/codec.h"
-#include "wire/transcode.h"
+#include "core/wire/codec.h"
+#include "core/wire/transcode.h"
 
 #define BYTES(text) (const uint8_t *)(text), sizeof(text) - 1
 

@@ -2,8 +2,8 @@
 // Opens a transport with its own settings, and counts its packets and outages.
 #include "transport_slot.h"
 #include "base/os/clock.h"
+#include "core/wire/transcode.h"
 #include "transports/transports.h"
-#include "wire/transcode.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -2,10 +2,10 @@
 // Handles the packets and link changes of a group, and builds the packets that the link requests.
 #include "receive.h"
 #include "confirmed_events.h"
+#include "core/wire/codec.h"
 #include "driver.h"
 #include "lib/link/packet.h"
 #include "sealed.h"
-#include "wire/codec.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,6 +8,7 @@
 #include "asyncactor/transport.h"
 #include "base/os/clock.h"
 #include "core/engine.h"
+#include "core/wire/transcode.h"
 #include "event_queue.h"
 #include "group_table.h"
 #include "lib/bond/bond.h"
@@ -16,7 +17,6 @@
 #include "peer_query.h"
 #include "peers.h"
 #include "stale_records.h"
-#include "wire/transcode.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Combines the codec, MessagePack translation and encryption, and computes size limits.
 #include "packet.h"
-#include "wire/codec.h"
+#include "core/wire/codec.h"
 
 #include <inttypes.h>
 #include <stdio.h>

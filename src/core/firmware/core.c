@@ -5,7 +5,7 @@
 
 #include "base/util/byte_order.h"
 #include "core/engine.h"
-#include "wire/codec.h"
+#include "core/wire/codec.h"
 
 #include <string.h>
 

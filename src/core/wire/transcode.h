@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Transcodes packets between CBOR and MessagePack, which Python nodes use over Serf. The
 // translation is item by item; only the CBOR decoder (codec.h) validates a message.
-#ifndef WIRE_TRANSCODE_H
-#define WIRE_TRANSCODE_H
+#ifndef CORE_WIRE_TRANSCODE_H
+#define CORE_WIRE_TRANSCODE_H
 
 #include "core/base/message.h"
 

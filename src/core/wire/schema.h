@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The keys and types of messages on the wire (rule M1), shared by the decoder and the encoder.
-#ifndef WIRE_SCHEMA_H
-#define WIRE_SCHEMA_H
+#ifndef CORE_WIRE_SCHEMA_H
+#define CORE_WIRE_SCHEMA_H
 
 #include "core/base/message.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Converts between CBOR packets and messages (rules M1, M2) with libcbor's stream decoder and
 // encoders. Allocates nothing.
-#ifndef WIRE_CODEC_H
-#define WIRE_CODEC_H
+#ifndef CORE_WIRE_CODEC_H
+#define CORE_WIRE_CODEC_H
 
 #include "core/base/message.h"
 
