@@ -2,7 +2,7 @@
 #include "replay.h"
 
 #include "core/engine.h"
-#include "record/record_reader.h"
+#include "lib/recorder/record_reader.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -5,8 +5,8 @@
 // `instructions` counts what this program does for `beacon COUNT`, and that is the same everywhere.
 #include "core/engine.h"
 #include "core/wire/codec.h"
+#include "lib/recorder/recorder.h"
 #include "lib/seal/seal.h"
-#include "record/recorder.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 //   disturbed    a role, an index or a member changes although every pair has a working link
 //   no leader    no steady leader follows within the failover bound, with every pair connected
 //   unheard      where all links acknowledge, a node leads by a claim made while it was isolated
-#include "bond/bond_rules.h"
+#include "lib/bond/rules/bond_rules.h"
 #include "sim/world/world.h"
 
 #include <inttypes.h>

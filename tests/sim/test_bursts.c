@@ -3,7 +3,7 @@
 // sets the number of worlds of each kind, and FULL adds groups of 50. TRACE prints all effects.
 #include <check.h>
 
-#include "record/trace_text.h"
+#include "lib/recorder/trace_text.h"
 #include "sim/world/world.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
 // worlds (300), and FIRST the first seed. TRACE prints the faults and all effects.
 #include <check.h>
 
-#include "record/trace_text.h"
+#include "lib/recorder/trace_text.h"
 #include "sim/world/world.h"
 
 #include <inttypes.h>

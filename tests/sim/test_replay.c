@@ -4,7 +4,7 @@
 // group with "a" and "b", whose beacons it hears.
 #include "core/checkpoint.h"
 #include "core/wire/codec.h"
-#include "record/recorder.h"
+#include "lib/recorder/recorder.h"
 #include "sim/replay.h"
 
 #include <check.h>

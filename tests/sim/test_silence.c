@@ -4,7 +4,7 @@
 #include <check.h>
 
 #include "core/checkpoint.h"
-#include "record/trace_text.h"
+#include "lib/recorder/trace_text.h"
 #include "sim/world/world.h"
 
 #include <stdio.h>

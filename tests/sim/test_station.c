@@ -6,7 +6,7 @@
 #include "base/util/hash.h"
 #include "base/util/time_units.h"
 #include "core/engine.h"
-#include "station/station_rules.h"
+#include "lib/station/rules/station_rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 
 #include "core/engine.h"
 #include "core/wire/codec.h"
-#include "record/recorder.h"
+#include "lib/recorder/recorder.h"
 
 enum { NODES = 5, NAMES = 4, BEACONS = 1000 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Makes redundant transports look like one: forwards each call to all transports, and forwards
-// their events to the link, filtered by the rules in bond/bond_rules.h.
+// their events to the link, filtered by the rules in lib/bond/rules/bond_rules.h.
 #include "bond.h"
 #include "base/os/clock.h"
 #include "bond_presence.h"

@@ -4,7 +4,7 @@
 #define LIB_BOND_BOND_PRESENCE_H
 
 #include "asyncactor/transport.h"
-#include "bond/bond_rules.h"
+#include "lib/bond/rules/bond_rules.h"
 
 // Zero-initialize before use.
 struct bond_presence {

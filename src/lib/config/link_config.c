@@ -5,7 +5,7 @@
 #include "asyncactor/presence.h"
 #include "base/format/url.h"
 #include "base/os/endpoint.h"
-#include "station/station_rules.h"
+#include "lib/station/rules/station_rules.h"
 #include "transports/retry_pace.h"
 
 #include <net/if.h>

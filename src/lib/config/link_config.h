@@ -5,11 +5,11 @@
 
 #include "asyncactor/actor.h"
 #include "asyncactor/transport.h"
-#include "bond/bond_rules.h"
 #include "core/base/name.h"
 #include "core/base/params.h"
 #include "core/lease/silence_times.h"
 #include "error.h"
+#include "lib/bond/rules/bond_rules.h"
 #include "link_url.h"
 #include "station_ops.h"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What a station changes in a link and in its group. lib/station.c implements this on top of both.
+// What a station changes in a link and in its group. lib/station/station.c implements this on top
+// of both.
 #ifndef LIB_CONFIG_STATION_OPS_H
 #define LIB_CONFIG_STATION_OPS_H
 

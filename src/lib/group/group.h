@@ -10,8 +10,8 @@
 #include "lib/config/actor_config.h"
 #include "lib/link/link.h"
 #include "lib/link/send_window.h"
+#include "lib/recorder/recorder.h"
 #include "peer_events.h"
-#include "record/recorder.h"
 #include "role_requests.h"
 #include "turn_report.h"
 

@@ -3,9 +3,9 @@
 #ifndef LIB_LINK_PACKET_H
 #define LIB_LINK_PACKET_H
 
+#include "lib/recorder/record_input.h"
 #include "lib/seal/seal.h"
 #include "link.h"
-#include "record/record_input.h"
 
 // Returns the maximum length of a packet in this group, before encryption.
 size_t packet_max(const struct actor_link *link, const char *group);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "trace.h"
 
-#include "record/trace_text.h"
+#include "lib/recorder/trace_text.h"
 #include "sim/world/xalloc.h"
 
 #include <sodium.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "play.h"
 
-#include "record/trace_text.h"
+#include "lib/recorder/trace_text.h"
 #include "sim/observe/html.h"
 #include "sim/observe/plot.h"
 #include "sim/world/xalloc.h"

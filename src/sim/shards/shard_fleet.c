@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "shard_fleet.h"
 
-#include "record/trace_text.h"
+#include "lib/recorder/trace_text.h"
 #include "sim/world/sim_packet.h"
 #include "sim/world/xalloc.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Simulates nodes that have several redundant network links (rules B1 to B3). Each link of each
 // node can fail on its own. These functions only queue events and apply the rules of
-// bond/bond_rules.h; world.c passes the events to the nodes.
+// lib/bond/rules/bond_rules.h; world.c passes the events to the nodes.
 #ifndef SIM_WORLD_SIM_BOND_H
 #define SIM_WORLD_SIM_BOND_H
 

@@ -3,8 +3,8 @@
 #ifndef SIM_WORLD_WORLD_STATE_H
 #define SIM_WORLD_WORLD_STATE_H
 
-#include "bond/bond_rules.h"
 #include "event_heap.h"
+#include "lib/bond/rules/bond_rules.h"
 #include "sim_packet.h"
 #include "world.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The recorded form of an engine input: a few integers and an optional byte string, whose meanings
 // depend on the input type.
-#ifndef RECORD_RECORD_INPUT_H
-#define RECORD_RECORD_INPUT_H
+#ifndef LIB_RECORDER_RECORD_INPUT_H
+#define LIB_RECORDER_RECORD_INPUT_H
 
 #include "core/engine.h"
 

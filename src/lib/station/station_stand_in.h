@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The membership with which a station steps in: an ordinary minimal member with a link of its own,
 // because the will of the station's connection is taken. The station's loop runs that link.
-#ifndef LIB_STATION_STAND_IN_H
-#define LIB_STATION_STAND_IN_H
+#ifndef LIB_STATION_STATION_STAND_IN_H
+#define LIB_STATION_STATION_STAND_IN_H
 
 #include "lib/group/group.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Reads a flight recorder file: first the engine's initial state, then the input and effects of
 // each step.
-#ifndef RECORD_RECORD_READER_H
-#define RECORD_RECORD_READER_H
+#ifndef LIB_RECORDER_RECORD_READER_H
+#define LIB_RECORDER_RECORD_READER_H
 
 #include "step.h"
 

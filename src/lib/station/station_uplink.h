@@ -2,11 +2,11 @@
 // The transport of a station's link: a plain MQTT connection that carries the reports, and receives
 // the group's channel unless the station is quiet. It exists only while the group is joined,
 // because its will names the group.
-#ifndef LIB_STATION_UPLINK_H
-#define LIB_STATION_UPLINK_H
+#ifndef LIB_STATION_STATION_UPLINK_H
+#define LIB_STATION_STATION_UPLINK_H
 
 #include "asyncactor/transport.h"
-#include "station/station_rules.h"
+#include "lib/station/rules/station_rules.h"
 
 extern const struct actor_transport_info uplink_info;
 

@@ -2,8 +2,8 @@
 // Decides when a station reports, when it misses the beacons, and when it steps in as the turn
 // holder of last resort (doc/protocol/presence.md, "A station"). Pure: it reads no clock and does
 // no I/O.
-#ifndef STATION_STATION_RULES_H
-#define STATION_STATION_RULES_H
+#ifndef LIB_STATION_RULES_STATION_RULES_H
+#define LIB_STATION_RULES_STATION_RULES_H
 
 #include "base/util/time_units.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // One recorded engine step, and its encoding as a line of JSON.
-#ifndef RECORD_STEP_H
-#define RECORD_STEP_H
+#ifndef LIB_RECORDER_STEP_H
+#define LIB_RECORDER_STEP_H
 
 #include "record_input.h"
 #include "trace_text.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Formats engine effects as trace lines, for reading and for comparing runs: "> TYPE NAMES" is a
 // sent message, "EVENT ..." an event, "  RULE ..." a decision, and "! REASON" a dropped packet.
-#ifndef RECORD_TRACE_TEXT_H
-#define RECORD_TRACE_TEXT_H
+#ifndef LIB_RECORDER_TRACE_TEXT_H
+#define LIB_RECORDER_TRACE_TEXT_H
 
 #include "core/engine.h"
 

@@ -3,8 +3,8 @@
 // alternating segments of up to 1,000 steps, so a complete segment is always
 // available. Each segment starts with a checkpoint of the engine. Recording uses a single
 // allocation, whose pages are touched only as they fill.
-#ifndef RECORD_RECORDER_H
-#define RECORD_RECORDER_H
+#ifndef LIB_RECORDER_RECORDER_H
+#define LIB_RECORDER_RECORDER_H
 
 #include "step.h"
 

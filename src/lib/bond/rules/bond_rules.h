@@ -2,8 +2,8 @@
 // A bond is a set of redundant transports that all carry every packet. These rules decide which
 // reports of the transports reach the election engine (rules B1 to B4). Pure: the library and
 // the simulator run the same code.
-#ifndef BOND_BOND_RULES_H
-#define BOND_BOND_RULES_H
+#ifndef LIB_BOND_RULES_BOND_RULES_H
+#define LIB_BOND_RULES_BOND_RULES_H
 
 #include <stdbool.h>
 #include <stdint.h>
