@@ -48,7 +48,7 @@ MUTANTS = (
     Mutant(
         "late-kill",
         "actorctl",
-        "src/role/deadline.c",
+        "src/ctl/role/deadline.c",
         r"s/until_ns - kill_margin_ns/until_ns + 100 * kill_margin_ns/",
         r"^(udp|mqtt)/3/frozen$",
     ),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tests when `actorctl run` begins a command, tells it to end, and kills it.
-#include "role/deadline.h"
-#include "role/role.h"
+#include "ctl/role/deadline.h"
+#include "ctl/role/role.h"
 
 #include <check.h>
 #include <jansson.h>

@@ -5,7 +5,7 @@
 #define CTL_RUNNER_H
 
 #include "ctl/client/http_request.h"
-#include "role/role.h"
+#include "ctl/role/role.h"
 #include "task.h"
 
 #include <stdbool.h>

@@ -6,7 +6,7 @@
 #define CTL_SUPERVISOR_H
 
 #include "cgroup.h"
-#include "role/directive.h"
+#include "ctl/role/directive.h"
 #include "task.h"
 
 #include <stdbool.h>

@@ -4,7 +4,7 @@
 #ifndef SERVICE_RULES_SHARD_JOB_H
 #define SERVICE_RULES_SHARD_JOB_H
 
-#include "role/role.h"
+#include "ctl/role/role.h"
 
 // Zero-initialize, then set `control.grace_ns`.
 struct shard_job {

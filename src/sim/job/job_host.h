@@ -3,8 +3,8 @@
 #ifndef SIM_JOB_JOB_HOST_H
 #define SIM_JOB_JOB_HOST_H
 
+#include "ctl/role/role.h"
 #include "fleet.h"
-#include "role/role.h"
 #include "service/rules/feeding.h"
 #include "service/rules/sequence.h"
 #include "service/rules/service_state.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A simulated `actorctl run` or `serve`: the runner and its supervisor. The decisions are those
-// of role/role.c and deadline.c; this file stands for the processes and sockets around them.
+// of ctl/role/role.c and deadline.c; this file stands for the processes and sockets around them.
 #include "job_host.h"
 
 #include "base/util/time_units.h"

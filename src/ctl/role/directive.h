@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What a runner tells the supervisor of its command.
-#ifndef ROLE_DIRECTIVE_H
-#define ROLE_DIRECTIVE_H
+#ifndef CTL_ROLE_DIRECTIVE_H
+#define CTL_ROLE_DIRECTIVE_H
 
 #include "deadline.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Decides when a command gets SIGTERM and SIGKILL. Reads no clock.
-#ifndef ROLE_DEADLINE_H
-#define ROLE_DEADLINE_H
+#ifndef CTL_ROLE_DEADLINE_H
+#define CTL_ROLE_DEADLINE_H
 
 #include <stdint.h>
 

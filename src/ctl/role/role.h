@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Tracks whether this node has a role (leadership or a lock), as reported by its agent, and decides
 // when the supervisor process must start or stop the command. Reads no clock.
-#ifndef ROLE_ROLE_H
-#define ROLE_ROLE_H
+#ifndef CTL_ROLE_ROLE_H
+#define CTL_ROLE_ROLE_H
 
 #include "directive.h"
 
