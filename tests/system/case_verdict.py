@@ -137,7 +137,7 @@ def verdict_in_every_output(world: World) -> None:
 def verdict_causes_are_in_the_manual(world: World) -> None:
     """doc/troubleshooting.md has a row for each cause, and for no other."""
     del world
-    codes = set(re.findall(r'\] =\s+\{"([\w-]+)",\s+LEVEL_', (ROOT / "src/verdict/verdict.c").read_text()))
+    codes = set(re.findall(r'\] =\s+\{"([\w-]+)",\s+LEVEL_', (ROOT / "src/daemon/verdict/rules/verdict.c").read_text()))
     cells = re.findall(r"(?m)^\| (`[^|]*)\|", (ROOT / "doc/troubleshooting.md").read_text())
     documented = set(re.findall(r"`([\w-]+)`", "".join(cells)))
     check(codes and codes == documented, f"these differ: {codes ^ documented}")

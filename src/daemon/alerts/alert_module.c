@@ -13,7 +13,7 @@
 #include "daemon/hooks/hook_event.h"
 #include "daemon/hooks/notifier.h"
 #include "daemon/register/register_query.h"
-#include "verdict/verdict.h"
+#include "daemon/verdict/rules/verdict.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "page_route.h"
 
-#include "page/page.h"
+#include "daemon/page/page.h"
 
 #include <string.h>
 

@@ -6,8 +6,8 @@
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
 #include "daemon/register/register_journal.h"
+#include "daemon/verdict/rules/verdict.h"
 #include "notifier.h"
-#include "verdict/verdict.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 #include "server.h"
 
 #include "base/os/endpoint.h"
+#include "daemon/page/page.h"
 #include "http_endpoint.h"
-#include "page/page.h"
 #include "stream.h"
 
 #include <arpa/inet.h>

@@ -10,7 +10,7 @@
 enum { REQUEST_MAX_BYTES = 65536 };
 
 struct server;
-struct page;   // page/page.h
+struct page;   // daemon/page/page.h
 struct stream; // stream.h
 struct uv_loop_s;
 struct MHD_Connection;

@@ -8,7 +8,7 @@
 #include "daemon/config/named_files.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/hooks/child.h"
-#include "verdict/verdict.h"
+#include "daemon/verdict/rules/verdict.h"
 
 #include <glob.h>
 #include <jansson.h>

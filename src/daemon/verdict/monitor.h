@@ -4,7 +4,7 @@
 #define DAEMON_VERDICT_MONITOR_H
 
 #include "daemon/agent/module.h"
-#include "verdict/verdict.h"
+#include "daemon/verdict/rules/verdict.h"
 
 // These functions also accept a drained group.
 enum level monitor_level(const struct agent_group *group);

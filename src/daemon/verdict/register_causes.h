@@ -4,7 +4,7 @@
 #define DAEMON_VERDICT_REGISTER_CAUSES_H
 
 #include "daemon/agent/module.h"
-#include "verdict/verdict.h"
+#include "daemon/verdict/rules/verdict.h"
 
 // Adds nothing for a group without stations.
 void register_add_causes(const struct agent_group *group, struct causes *causes);

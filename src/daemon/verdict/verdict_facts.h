@@ -5,7 +5,7 @@
 
 #include "base/util/recurrence.h"
 #include "daemon/agent/module.h"
-#include "verdict/verdict_rules.h"
+#include "daemon/verdict/rules/verdict_rules.h"
 
 enum { ABSENT_MAX = 32, OBSERVERS_MAX = 128, DROP_REASONS_MAX = 32, HOSTS_MAX = 512 + ABSENT_MAX };
 

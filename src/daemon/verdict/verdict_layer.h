@@ -5,7 +5,7 @@
 #define DAEMON_VERDICT_VERDICT_LAYER_H
 
 #include "daemon/agent/module.h"
-#include "verdict/verdict_rules.h"
+#include "daemon/verdict/rules/verdict_rules.h"
 
 struct verdict_layer {
     // Completes the facts. The next three calls refer to these.

@@ -5,7 +5,7 @@
 #define SERVICE_RULES_HOST_RECORD_H
 
 #include "condition.h"
-#include "verdict/fitness.h"
+#include "daemon/verdict/rules/fitness.h"
 
 enum { HOST_NAMES_BYTES = 1024 };
 

@@ -4,7 +4,7 @@
 #include "base/util/hash.h"
 #include "base/util/time_units.h"
 #include "base/util/utf8.h"
-#include "verdict/verdict.h"
+#include "daemon/verdict/rules/verdict.h"
 
 #include <stdlib.h>
 #include <string.h>

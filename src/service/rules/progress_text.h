@@ -3,8 +3,8 @@
 #ifndef SERVICE_RULES_PROGRESS_TEXT_H
 #define SERVICE_RULES_PROGRESS_TEXT_H
 
+#include "daemon/verdict/rules/verdict.h"
 #include "operation.h"
-#include "verdict/verdict.h"
 
 // Each part of a line is shortened by itself, so that a long cause displaces nothing.
 enum { PROGRESS_PARTS = 4, PROGRESS_LINE_BYTES = PROGRESS_PARTS * (SENTENCE_BYTES + 2) };

@@ -3,8 +3,8 @@
 #ifndef SERVICE_RULES_SERVICE_VERDICT_H
 #define SERVICE_RULES_SERVICE_VERDICT_H
 
+#include "daemon/verdict/rules/verdict_rules.h"
 #include "phase.h"
-#include "verdict/verdict_rules.h"
 
 struct service_facts {
     int preempts_below;                 // with `preempt`, this node's priority; otherwise 0

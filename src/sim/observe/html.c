@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "html.h"
 
+#include "daemon/page/page.h"
 #include "lib/recorder/trace_text.h"
-#include "page/page.h"
 #include "sim/world/xalloc.h"
 #include "trace.h"
 

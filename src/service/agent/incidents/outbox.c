@@ -8,7 +8,7 @@
 #include "daemon/hooks/hook_event.h"
 #include "daemon/hooks/notifier.h"
 #include "daemon/output/retained.h"
-#include "verdict/verdict.h"
+#include "daemon/verdict/rules/verdict.h"
 
 #include "asyncactor/client.h"
 

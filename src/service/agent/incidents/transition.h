@@ -4,8 +4,8 @@
 #ifndef SERVICE_AGENT_INCIDENTS_TRANSITION_H
 #define SERVICE_AGENT_INCIDENTS_TRANSITION_H
 
+#include "daemon/verdict/rules/verdict.h"
 #include "tenure.h"
-#include "verdict/verdict.h"
 
 // Zero this whenever the service is not down.
 struct transition {

@@ -6,7 +6,7 @@
 #include "base/os/clock.h"
 #include "base/util/time_units.h"
 #include "daemon/agent/module.h"
-#include "verdict/verdict.h"
+#include "daemon/verdict/rules/verdict.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -3,8 +3,8 @@
 #ifndef SERVICE_AGENT_VERDICT_VERDICT_MODE_H
 #define SERVICE_AGENT_VERDICT_VERDICT_MODE_H
 
+#include "daemon/verdict/rules/verdict_rules.h"
 #include "service/rules/orders.h"
-#include "verdict/verdict_rules.h"
 
 #include <jansson.h>
 

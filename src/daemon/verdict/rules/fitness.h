@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What the verdict knows about one member, and whether that member could lead. Pure.
-#ifndef VERDICT_FITNESS_H
-#define VERDICT_FITNESS_H
+#ifndef DAEMON_VERDICT_RULES_FITNESS_H
+#define DAEMON_VERDICT_RULES_FITNESS_H
 
 #include "verdict.h"
 

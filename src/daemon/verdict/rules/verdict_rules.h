@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Derives the causes of a verdict from what this node knows about a group. Pure.
-#ifndef VERDICT_VERDICT_RULES_H
-#define VERDICT_VERDICT_RULES_H
+#ifndef DAEMON_VERDICT_RULES_VERDICT_RULES_H
+#define DAEMON_VERDICT_RULES_VERDICT_RULES_H
 
 #include "fitness.h"
 

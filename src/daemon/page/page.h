@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The status page (page.html), which the script `embed` compiles into the programs. Agents serve
 // it, and actor-sim embeds a simulation run in it.
-#ifndef PAGE_PAGE_H
-#define PAGE_PAGE_H
+#ifndef DAEMON_PAGE_PAGE_H
+#define DAEMON_PAGE_PAGE_H
 
 #include <stddef.h>
 

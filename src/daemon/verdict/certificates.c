@@ -4,7 +4,7 @@
 #include "base/util/time_units.h"
 #include "daemon/agent/events_link.h"
 #include "daemon/agent/module.h"
-#include "verdict/verdict.h"
+#include "daemon/verdict/rules/verdict.h"
 
 #include "asyncactor/transport.h"
 

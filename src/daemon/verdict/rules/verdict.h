@@ -5,8 +5,8 @@
 // A new cause needs an entry in enum cause and in the table of verdict.c, a rule in
 // verdict_rules.c or service_verdict.c (or a module's callback add_causes()), and a row in
 // doc/troubleshooting.md.
-#ifndef VERDICT_VERDICT_H
-#define VERDICT_VERDICT_H
+#ifndef DAEMON_VERDICT_RULES_VERDICT_H
+#define DAEMON_VERDICT_RULES_VERDICT_H
 
 #include <stdbool.h>
 #include <stddef.h>
