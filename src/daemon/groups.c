@@ -6,8 +6,8 @@
 #include "daemon/agent/agent.h"
 #include "daemon/agent/maintenance.h"
 #include "daemon/base/log.h"
+#include "daemon/modules/modules.h"
 #include "daemon/register/register_query.h"
-#include "modules.h"
 
 #include <jansson.h>
 #include <stdio.h>

@@ -9,12 +9,12 @@
 #include "daemon/agent/maintenance.h"
 #include "daemon/api/listener_check.h"
 #include "daemon/base/log.h"
+#include "daemon/check/mistakes.h"
+#include "daemon/check/preflight.h"
 #include "daemon/config/named_files.h"
 #include "daemon/config/raw_values.h"
+#include "daemon/modules/modules.h"
 #include "groups.h"
-#include "mistakes.h"
-#include "modules.h"
-#include "preflight.h"
 
 #include <stdio.h>
 #include <stdlib.h>

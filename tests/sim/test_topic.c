@@ -324,7 +324,7 @@ static void pass_change(int agent, const struct event *event)
     }
 }
 
-// The rule of src/daemon/modules.c.
+// The rule of src/daemon/modules/modules.c.
 static bool is_for_register(const struct event *event)
 {
     if (event->type == EVENT_JOIN || event->type == EVENT_LEAVE) {

@@ -5,7 +5,7 @@
 
 #include "settings.h"
 
-// Makes actord check its files and exit (daemon/trial_start.h).
+// Makes actord check its files and exit (daemon/check/trial_start.h).
 #define TRIAL_START_VARIABLE "ACTORD_TRIAL_START"
 
 // Adds a warning for each file that is used after the start, and is unusable now.

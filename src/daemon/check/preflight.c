@@ -6,7 +6,7 @@
 #include "daemon/api/listener_check.h"
 #include "daemon/config/named_files.h"
 #include "daemon/config/raw_values.h"
-#include "modules.h"
+#include "daemon/modules/modules.h"
 
 #include "asyncactor/transport.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // actord --check: validates the settings, and prints the failover bounds and the settings in force.
-#ifndef DAEMON_CHECK_H
-#define DAEMON_CHECK_H
+#ifndef DAEMON_CHECK_CHECK_H
+#define DAEMON_CHECK_CHECK_H
 
 #include "daemon/config/settings.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The part of actord --check that finds files which root can use, but the units' user cannot.
-#ifndef DAEMON_CHECK_ACCESS_H
-#define DAEMON_CHECK_ACCESS_H
+#ifndef DAEMON_CHECK_CHECK_ACCESS_H
+#define DAEMON_CHECK_CHECK_ACCESS_H
 
 #include "daemon/config/settings.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Finds errors that would prevent the agent's start, without disturbing an agent that runs with the
 // same settings: no connection is made, no port is bound and no file is written.
-#ifndef DAEMON_PREFLIGHT_H
-#define DAEMON_PREFLIGHT_H
+#ifndef DAEMON_CHECK_PREFLIGHT_H
+#define DAEMON_CHECK_PREFLIGHT_H
 
 #include "daemon/config/settings.h"
 

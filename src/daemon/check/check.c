@@ -2,7 +2,7 @@
 // The output of actord --check: errors, failover bounds and effective settings.
 #include "check.h"
 #include "asyncactor/client.h"
-#include "modules.h"
+#include "daemon/modules/modules.h"
 
 #include "base/util/time_units.h"
 #include "check_members.h"

@@ -8,7 +8,7 @@
 #include "base/util/time_units.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/devices/watch_families.h"
-#include "modules.h"
+#include "daemon/modules/modules.h"
 
 #include "asyncactor/transport.h"
 

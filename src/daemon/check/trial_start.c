@@ -3,7 +3,7 @@
 
 #include "daemon/config/named_files.h"
 #include "daemon/config/raw_values.h"
-#include "modules.h"
+#include "daemon/modules/modules.h"
 #include "preflight.h"
 
 #include <jansson.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Finds settings that are valid, but almost surely not what the operator means.
-#ifndef DAEMON_MISTAKES_H
-#define DAEMON_MISTAKES_H
+#ifndef DAEMON_CHECK_MISTAKES_H
+#define DAEMON_CHECK_MISTAKES_H
 
 #include "daemon/config/settings.h"
 

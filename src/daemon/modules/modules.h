@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Each function calls the corresponding callback of all modules; agent/module.h has the contracts.
-#ifndef DAEMON_MODULES_H
-#define DAEMON_MODULES_H
+#ifndef DAEMON_MODULES_MODULES_H
+#define DAEMON_MODULES_MODULES_H
 
 #include "daemon/agent/module.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Describes the guarantees of a strict (Raft) group, and warns of settings that weaken them.
-#ifndef DAEMON_CHECK_STRICT_H
-#define DAEMON_CHECK_STRICT_H
+#ifndef DAEMON_CHECK_CHECK_STRICT_H
+#define DAEMON_CHECK_CHECK_STRICT_H
 
 #include "daemon/config/settings.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What actord --check says about a group with voters.
-#ifndef DAEMON_CHECK_VOTING_H
-#define DAEMON_CHECK_VOTING_H
+#ifndef DAEMON_CHECK_CHECK_VOTING_H
+#define DAEMON_CHECK_CHECK_VOTING_H
 
 #include "daemon/config/settings.h"
 
