@@ -3,7 +3,7 @@
 // history then read.
 #include "daemon/journal/outages.h"
 #include "daemon/journal/segments.h"
-#include "daemon/register/register_store.h"
+#include "daemon/register/store/register_store.h"
 
 #include <assert.h>
 #include <fcntl.h>

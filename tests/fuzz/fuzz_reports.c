@@ -3,9 +3,9 @@
 // taken as a report, a watched device's message, and another agent's header and row. Whatever the
 // register then holds must be a row that it can read again.
 #include "base/util/time_units.h"
-#include "daemon/devices/sparkplug.h"
-#include "daemon/devices/watch_reading.h"
-#include "daemon/register/register_text.h"
+#include "daemon/devices/rules/sparkplug.h"
+#include "daemon/devices/rules/watch_reading.h"
+#include "daemon/register/store/register_text.h"
 
 #include <assert.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "base/util/time_units.h"
 #include "daemon/base/atomic_file.h"
 #include "daemon/journal/segments.h"
-#include "daemon/register/register_store.h"
+#include "daemon/register/store/register_store.h"
 
 #include <check.h>
 #include <glob.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Reports as scripts and firmware write them. In these tables, ' stands for " and ~ for NUL.
-#include "daemon/register/report_text.h"
+#include "daemon/register/store/report_text.h"
 
 #include <check.h>
 #include <stdio.h>

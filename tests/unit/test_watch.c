@@ -2,9 +2,9 @@
 // Watches: their settings, their words, and what a register makes of their messages. In these
 // tables, ' stands for ".
 #include "base/util/time_units.h"
-#include "daemon/devices/sparkplug.h"
-#include "daemon/devices/watch_reading.h"
-#include "daemon/watch/watch_tally.h"
+#include "daemon/devices/rules/sparkplug.h"
+#include "daemon/devices/rules/watch_reading.h"
+#include "daemon/devices/watch_tally.h"
 
 #include <check.h>
 #include <stdarg.h>

@@ -7,7 +7,7 @@
 #include "base/os/secret_file.h"
 #include "base/util/time_units.h"
 #include "daemon/config/raw_values.h"
-#include "daemon/devices/watch_families.h"
+#include "daemon/devices/rules/watch_families.h"
 #include "daemon/modules/modules.h"
 
 #include "asyncactor/transport.h"

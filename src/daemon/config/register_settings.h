@@ -3,7 +3,7 @@
 #ifndef DAEMON_CONFIG_REGISTER_SETTINGS_H
 #define DAEMON_CONFIG_REGISTER_SETTINGS_H
 
-#include "daemon/devices/watch_spec.h"
+#include "daemon/devices/rules/watch_spec.h"
 
 #include <stdbool.h>
 #include <stdint.h>

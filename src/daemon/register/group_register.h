@@ -10,13 +10,13 @@
 #include "daemon/agent/stored_record.h"
 #include "daemon/base/log.h"
 #include "daemon/output/retained.h"
+#include "daemon/register/sources/subscriptions.h"
+#include "daemon/register/store/register_store.h"
 #include "mute_file.h"
 #include "mute_log.h"
 #include "presence/members/member_register.h"
 #include "presence/mutes/mute_exchange.h"
 #include "presence/station_publisher.h"
-#include "register_store.h"
-#include "subscriptions.h"
 #include "summary_topic.h"
 
 #include <jansson.h>

@@ -6,8 +6,8 @@
 #include "asyncactor/presence.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/events_link.h"
+#include "daemon/register/store/register_text.h"
 #include "register_query.h"
-#include "register_text.h"
 
 #include <jansson.h>
 #include <stdlib.h>

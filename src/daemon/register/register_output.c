@@ -2,7 +2,7 @@
 // The events and state topics of the register.
 #include "group_register.h"
 
-#include "register_text.h"
+#include "daemon/register/store/register_text.h"
 
 #include <inttypes.h>
 #include <jansson.h>

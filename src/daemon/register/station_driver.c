@@ -2,7 +2,7 @@
 // Runs presence/station_publisher.c on the register's own connection.
 #include "group_register.h"
 
-#include "register_text.h"
+#include "daemon/register/store/register_text.h"
 
 #include <inttypes.h>
 #include <string.h>

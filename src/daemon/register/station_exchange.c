@@ -3,7 +3,7 @@
 #include "group_register.h"
 
 #include "base/util/hash.h"
-#include "register_text.h"
+#include "daemon/register/store/register_text.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The device families that `watch` knows by name.
-#ifndef DAEMON_DEVICES_WATCH_FAMILIES_H
-#define DAEMON_DEVICES_WATCH_FAMILIES_H
+#ifndef DAEMON_DEVICES_RULES_WATCH_FAMILIES_H
+#define DAEMON_DEVICES_RULES_WATCH_FAMILIES_H
 
 #include "watch_spec.h"
 

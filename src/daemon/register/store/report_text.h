@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What stations send (doc/stations.md). Any client may have written it.
-#ifndef DAEMON_REGISTER_REPORT_TEXT_H
-#define DAEMON_REGISTER_REPORT_TEXT_H
+#ifndef DAEMON_REGISTER_STORE_REPORT_TEXT_H
+#define DAEMON_REGISTER_STORE_REPORT_TEXT_H
 
 #include "presence/station_register.h"
 

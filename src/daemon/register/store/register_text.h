@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The rows that agents store and exchange (doc/protocol/presence.md). Any client may have written
 // what these functions parse.
-#ifndef DAEMON_REGISTER_REGISTER_TEXT_H
-#define DAEMON_REGISTER_REGISTER_TEXT_H
+#ifndef DAEMON_REGISTER_STORE_REGISTER_TEXT_H
+#define DAEMON_REGISTER_STORE_REGISTER_TEXT_H
 
 #include "presence/station_publisher.h"
 #include "report_text.h"

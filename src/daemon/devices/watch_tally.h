@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // What each watch has done since the agent's start, for its warnings and for
 // `actorctl stations --watches`.
-#ifndef DAEMON_WATCH_WATCH_TALLY_H
-#define DAEMON_WATCH_WATCH_TALLY_H
+#ifndef DAEMON_DEVICES_WATCH_TALLY_H
+#define DAEMON_DEVICES_WATCH_TALLY_H
 
 #include "daemon/base/log.h"
 #include "daemon/config/diagnostics.h"
-#include "daemon/devices/watch_spec.h"
+#include "daemon/devices/rules/watch_spec.h"
 #include "presence/register.h"
 
 // Initialize with zeros. An array of them is parallel to the group's watches.

@@ -2,11 +2,11 @@
 // Some brokers give a wildcard no retained messages, or only a limited number. After each
 // connection, this file therefore subscribes briefly to the full topic of each known device whose
 // retained word has not arrived.
-#ifndef DAEMON_WATCH_WATCH_RECALL_H
-#define DAEMON_WATCH_WATCH_RECALL_H
+#ifndef DAEMON_DEVICES_WATCH_RECALL_H
+#define DAEMON_DEVICES_WATCH_RECALL_H
 
 #include "asyncactor/client.h"
-#include "daemon/devices/watch_spec.h"
+#include "daemon/devices/rules/watch_spec.h"
 #include "presence/register.h"
 
 enum { RECALL_BATCH = 16 }; // brokers also limit the subscriptions of a connection

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Connects the watches (daemon/devices, daemon/watch) to the register and its connection.
-#include "group_register.h"
+#include "daemon/register/group_register.h"
 
-#include "daemon/devices/watch_reading.h"
-#include "daemon/watch/watch_recall.h"
-#include "daemon/watch/watch_tally.h"
-#include "register_query.h"
-#include "register_text.h"
+#include "daemon/devices/rules/watch_reading.h"
+#include "daemon/register/register_query.h"
+#include "daemon/register/store/register_text.h"
+#include "watch_recall.h"
+#include "watch_tally.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What the payload of a watched device says (doc/devices.md). Any client may have written it.
-#ifndef DAEMON_DEVICES_WATCH_WORDS_H
-#define DAEMON_DEVICES_WATCH_WORDS_H
+#ifndef DAEMON_DEVICES_RULES_WATCH_WORDS_H
+#define DAEMON_DEVICES_RULES_WATCH_WORDS_H
 
 #include "presence/register.h"
 #include "watch_spec.h"

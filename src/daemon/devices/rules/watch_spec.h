@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The setting `watch`: which topics belong to devices, and how their names and words are read.
-#ifndef DAEMON_DEVICES_WATCH_SPEC_H
-#define DAEMON_DEVICES_WATCH_SPEC_H
+#ifndef DAEMON_DEVICES_RULES_WATCH_SPEC_H
+#define DAEMON_DEVICES_RULES_WATCH_SPEC_H
 
 #include <stdbool.h>
 #include <stddef.h>

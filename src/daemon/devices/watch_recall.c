@@ -2,7 +2,7 @@
 #include "watch_recall.h"
 
 #include "base/util/time_units.h"
-#include "daemon/devices/watch_reading.h"
+#include "daemon/devices/rules/watch_reading.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Reads the one metric of a Sparkplug B payload that pairs a death with its birth.
-#ifndef DAEMON_DEVICES_SPARKPLUG_H
-#define DAEMON_DEVICES_SPARKPLUG_H
+#ifndef DAEMON_DEVICES_RULES_SPARKPLUG_H
+#define DAEMON_DEVICES_RULES_SPARKPLUG_H
 
 #include <stdbool.h>
 #include <stddef.h>

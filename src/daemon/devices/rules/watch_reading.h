@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Decides which evidence a watched message is. presence/station_register.h then weighs it.
-#ifndef DAEMON_DEVICES_WATCH_READING_H
-#define DAEMON_DEVICES_WATCH_READING_H
+#ifndef DAEMON_DEVICES_RULES_WATCH_READING_H
+#define DAEMON_DEVICES_RULES_WATCH_READING_H
 
-#include "daemon/register/report_text.h"
+#include "daemon/register/store/report_text.h"
 #include "watch_words.h"
 
 struct watched {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // What the sources of stations share: reports, watched devices and other agents.
-#include "group_register.h"
+#include "daemon/register/group_register.h"
 
 #include "daemon/base/shared_traits.h"
 

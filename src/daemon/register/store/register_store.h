@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The memory of a register, and its copy in $STATE_DIRECTORY: a snapshot of all rows, and the later
 // lines of the group's journal. register_store.c writes them, and register_load.c reads them.
-#ifndef DAEMON_REGISTER_REGISTER_STORE_H
-#define DAEMON_REGISTER_REGISTER_STORE_H
+#ifndef DAEMON_REGISTER_STORE_REGISTER_STORE_H
+#define DAEMON_REGISTER_STORE_REGISTER_STORE_H
 
 #include "daemon/base/log.h"
 #include "daemon/journal/journal.h"

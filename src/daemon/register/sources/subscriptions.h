@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The filters of the register's connection. One that the broker refuses or ignores is requested
 // again, after a growing pause (rule R15).
-#ifndef DAEMON_REGISTER_SUBSCRIPTIONS_H
-#define DAEMON_REGISTER_SUBSCRIPTIONS_H
+#ifndef DAEMON_REGISTER_SOURCES_SUBSCRIPTIONS_H
+#define DAEMON_REGISTER_SOURCES_SUBSCRIPTIONS_H
 
 #include "asyncactor/client.h"
 
