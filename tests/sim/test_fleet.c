@@ -6,7 +6,7 @@
 
 #include "base/util/hash.h"
 #include "base/util/time_units.h"
-#include "presence/station_publisher.h"
+#include "presence/stations/station_publisher.h"
 
 #include <inttypes.h>
 #include <stdio.h>

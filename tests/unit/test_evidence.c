@@ -4,7 +4,7 @@
 
 #include "base/util/time_units.h"
 #include "presence/state_topics.h"
-#include "presence/station_publisher.h"
+#include "presence/stations/station_publisher.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The length and the cause of a station's absence.
 #include "base/util/time_units.h"
-#include "presence/station_absence.h"
+#include "presence/stations/station_absence.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "alert_changes.h"
 
 #include "base/util/time_units.h"
-#include "presence/station_absence.h"
+#include "presence/stations/station_absence.h"
 
 #include <inttypes.h>
 #include <string.h>

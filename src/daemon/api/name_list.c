@@ -3,7 +3,7 @@
 
 #include "base/os/clock.h"
 #include "daemon/http/stream.h"
-#include "presence/station_register.h"
+#include "presence/stations/station_register.h"
 #include "tag_counts.h"
 
 #include <jansson.h>

@@ -48,7 +48,7 @@ static void print_beacons(const struct group_settings *group, const struct actor
 }
 
 // The broker sends the will after 1.5 keepalives. The other factors are those of the agents, in
-// presence/station_register.c.
+// presence/stations/station_register.c.
 static void print_detection(int keepalive_s, int for_s)
 {
     double expiry_s = 2.2 * for_s, retry_s = for_s * 12.0 / 11;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "journal_line.h"
 
-#include "presence/station_absence.h"
+#include "presence/stations/station_absence.h"
 
 #include <ctype.h>
 #include <inttypes.h>

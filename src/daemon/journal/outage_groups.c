@@ -3,7 +3,7 @@
 
 #include "base/os/clock.h"
 #include "daemon/base/shared_traits.h"
-#include "presence/station_absence.h"
+#include "presence/stations/station_absence.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "base/util/utf8.h"
 #include "daemon/base/shared_traits.h"
 #include "outage_groups.h"
-#include "presence/station_absence.h"
+#include "presence/stations/station_absence.h"
 
 #include <jansson.h>
 #include <stdlib.h>

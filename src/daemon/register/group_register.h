@@ -16,7 +16,7 @@
 #include "mute_log.h"
 #include "presence/members/member_register.h"
 #include "presence/mutes/mute_exchange.h"
-#include "presence/station_publisher.h"
+#include "presence/stations/station_publisher.h"
 #include "summary_topic.h"
 
 #include <jansson.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Runs presence/station_publisher.c on the register's own connection.
+// Runs presence/stations/station_publisher.c on the register's own connection.
 #include "group_register.h"
 
 #include "daemon/register/store/register_text.h"

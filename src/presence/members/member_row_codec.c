@@ -2,7 +2,7 @@
 // A row in a `tell`: the name's length, the name, and unsigned LEB128 numbers.
 #include "member_row.h"
 
-#include "presence/station_register.h"
+#include "presence/stations/station_register.h"
 
 #include <string.h>
 #include <sys/param.h>

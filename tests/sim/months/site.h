@@ -8,7 +8,7 @@
 #include "presence/flush_rule.h"
 #include "presence/members/member_register.h"
 #include "presence/state_topics.h"
-#include "presence/station_publisher.h"
+#include "presence/stations/station_publisher.h"
 
 #include <sys/param.h>
 

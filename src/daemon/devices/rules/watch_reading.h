@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Decides which evidence a watched message is. presence/station_register.h then weighs it.
+// Decides which evidence a watched message is. presence/stations/station_register.h then weighs it.
 #ifndef DAEMON_DEVICES_RULES_WATCH_READING_H
 #define DAEMON_DEVICES_RULES_WATCH_READING_H
 

@@ -4,7 +4,7 @@
 #ifndef DAEMON_REGISTER_STORE_REGISTER_TEXT_H
 #define DAEMON_REGISTER_STORE_REGISTER_TEXT_H
 
-#include "presence/station_publisher.h"
+#include "presence/stations/station_publisher.h"
 #include "report_text.h"
 
 enum {

@@ -3,7 +3,7 @@
 #ifndef DAEMON_REGISTER_STORE_REPORT_TEXT_H
 #define DAEMON_REGISTER_STORE_REPORT_TEXT_H
 
-#include "presence/station_register.h"
+#include "presence/stations/station_register.h"
 
 enum { REPORT_MAX_BYTES = 1024 };
 

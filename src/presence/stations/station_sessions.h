@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Rule R20: tells two devices with one name from the late messages of an earlier connection.
-#ifndef PRESENCE_STATION_SESSIONS_H
-#define PRESENCE_STATION_SESSIONS_H
+#ifndef PRESENCE_STATIONS_STATION_SESSIONS_H
+#define PRESENCE_STATIONS_STATION_SESSIONS_H
 
 #include "station_register.h"
 

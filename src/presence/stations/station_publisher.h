@@ -2,8 +2,8 @@
 // Decides which agent publishes the joins and leaves of stations, and keeps the agents' rows alike
 // (doc/protocol/presence.md, "Stations"). All its messages use one connection, which keeps their
 // order. station_rows.c changes the rows, and station_outbox.c sends them and their events.
-#ifndef PRESENCE_STATION_PUBLISHER_H
-#define PRESENCE_STATION_PUBLISHER_H
+#ifndef PRESENCE_STATIONS_STATION_PUBLISHER_H
+#define PRESENCE_STATIONS_STATION_PUBLISHER_H
 
 #include "station_register.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // What the files of the stations' publisher share.
-#ifndef PRESENCE_STATION_PARTS_H
-#define PRESENCE_STATION_PARTS_H
+#ifndef PRESENCE_STATIONS_STATION_PARTS_H
+#define PRESENCE_STATIONS_STATION_PARTS_H
 
-#include "state_topics.h"
+#include "presence/state_topics.h"
 #include "station_publisher.h"
 
 static inline int64_t now_of(const struct station_publisher *p)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // What a station's messages say about its absence: when it began, and why.
-#ifndef PRESENCE_STATION_ABSENCE_H
-#define PRESENCE_STATION_ABSENCE_H
+#ifndef PRESENCE_STATIONS_STATION_ABSENCE_H
+#define PRESENCE_STATIONS_STATION_ABSENCE_H
 
-#include "absence_record.h"
+#include "presence/absence_record.h"
 
 // These change the absences of the entry's row for the leave or join that its observation has.
 void station_absence_begin(struct register_entry *entry, struct register_time now);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The stations in the register (doc/protocol/presence.md, "Evidence"): what their reports and their
 // silence mean. station_publisher.h turns these observations into events.
-#ifndef PRESENCE_STATION_REGISTER_H
-#define PRESENCE_STATION_REGISTER_H
+#ifndef PRESENCE_STATIONS_STATION_REGISTER_H
+#define PRESENCE_STATIONS_STATION_REGISTER_H
 
-#include "memo.h"
+#include "presence/memo.h"
 #include "station_absence.h"
 
 enum { STATION_FOR_DEFAULT_S = 120, STATION_FOR_MAX_S = 604800, STATION_SLICES = 1024 };
