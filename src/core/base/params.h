@@ -11,7 +11,7 @@
 
 enum { RING_MAX = CORE_RING_MAX }; // maximum number of nodes in the leader rotation
 
-// The parameters that all nodes of a group share. When adding one, also update the codec (wire/),
+// The parameters that all nodes of a group share. When adding one, also update the codec (core/wire/),
 // lib/recorder/record_input.c, checkpoint.c, the setters in lib/config/actor_config.c and the table
 // in daemon/config/options.c. Per-node settings belong in struct engine_config instead.
 struct params {

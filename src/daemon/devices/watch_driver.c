@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Connects the watches (daemon/devices, daemon/watch) to the register and its connection.
+// Connects the watches to the register and its connection.
 #include "daemon/register/group_register.h"
 
 #include "daemon/devices/rules/watch_reading.h"
