@@ -9,6 +9,7 @@
 //   job_swarm -i VIOLATION KIND WORLDS
 //       prints the first world with that violation; fails if there is none
 #include "campaign.h"
+#include "commands/command_episode.h"
 #include "raft/cluster_election.h"
 #include "sim/job/episode.h"
 

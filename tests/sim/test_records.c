@@ -6,6 +6,7 @@
 
 #include "lib/recorder/trace_text.h"
 #include "sim/world/world.h"
+#include "world_broker.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,6 +6,7 @@
 #include "core/checkpoint.h"
 #include "lib/recorder/trace_text.h"
 #include "sim/world/world.h"
+#include "world_broker.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,6 +8,7 @@
 #include "presence/members/member_register.h"
 #include "presence/members/member_row.h"
 #include "sim/world/world.h"
+#include "world_broker.h"
 
 #include <inttypes.h>
 #include <stdio.h>

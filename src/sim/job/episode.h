@@ -33,10 +33,6 @@ struct job_verdict episode_predict(const struct episode_plan *plan, uint64_t see
 // Mixes orders on any host, also several at once, with the faults. See order_referee.h.
 struct job_verdict episode_operate(const struct episode_plan *plan, uint64_t seed);
 
-// Gives random commands to a group with voting, between power cuts, reinstallations, read-only
-// disks and partitions. See command_referee.h. Defined in command_episode.c.
-struct job_verdict episode_command(const struct episode_plan *plan, uint64_t seed);
-
 // Makes some standbys unable, and orders `move` or `drill` on any host. If the verdict counts a
 // standby, the job must go to one that it counts, and to no other. Needs a plan without preemption.
 struct job_verdict episode_move(const struct episode_plan *plan, uint64_t seed);

@@ -19,7 +19,7 @@ enum job_violation {
     JOB_STALE,
     // Found by episode_move().
     JOB_MISPLACED,
-    // Found by command_referee.h.
+    // Found by tests/sim/commands/command_referee.h.
     JOB_UNTRUE,
     JOB_UNTOLD,
     JOB_UNSTORED,

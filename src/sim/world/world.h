@@ -157,11 +157,6 @@ int world_add(struct world *world, const char *name, int value);
 void world_start(struct world *world, int node); // starts a new process, with its link up
 void world_kill(struct world *world, int node);
 void world_stop(struct world *world, int node); // shuts the node down gracefully
-// Kills a node together with its site's bridged broker: no will is sent, and its record stays.
-void world_kill_behind_bridge(struct world *world, int node);
-// Ends all connections of a world with records. The caller reconnects each node with world_link();
-// one that is frozen or cut off reconnects by itself when it resumes.
-void world_restart_broker(struct world *world, bool sends_wills, bool keeps_records);
 void world_freeze(struct world *world, int node);
 void world_thaw(struct world *world, int node);
 void world_cut(struct world *world, int node, bool cut);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Compares the exit status and the last line of each command with what the job and the disks did,
 // and guards the data at each start. tests/sim/README.md defines the violations.
-#ifndef SIM_JOB_COMMAND_REFEREE_H
-#define SIM_JOB_COMMAND_REFEREE_H
+#ifndef SIM_COMMANDS_COMMAND_REFEREE_H
+#define SIM_COMMANDS_COMMAND_REFEREE_H
 
-#include "order_referee.h"
+#include "sim/job/order_referee.h"
 
 enum { COMMAND_SAMPLE_MS = 100 };
 

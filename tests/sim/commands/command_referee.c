@@ -2,7 +2,7 @@
 #include "command_referee.h"
 
 #include "base/util/time_units.h"
-#include "job_host.h"
+#include "sim/job/job_host.h"
 
 #include <string.h>
 #include <sys/param.h>

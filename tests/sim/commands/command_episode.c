@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // An operator gives random commands between faults. In the end, all faults are repaired, and plain
 // commands must bring the service back.
+#include "command_episode.h"
+
 #include "command_referee.h"
-#include "episode.h"
-#include "job_host.h"
-#include "lease_election.h"
+#include "sim/job/job_host.h"
+#include "sim/job/lease_election.h"
 
 #include <sys/param.h>
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The functions of world.h for a broker with presence records.
-#include "sim_records.h"
+#include "world_broker.h"
+
+#include "sim/world/sim_records.h"
 
 void world_kill_behind_bridge(struct world *w, int index)
 {
