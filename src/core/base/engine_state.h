@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The engine's state. Each part is written only by the file named in its PART() marker; all other
-// files only read it. tests/parts checks this by compiling each file with the other parts const.
+// files only read it. tests/structure/parts checks this by compiling each file with the other parts
+// const.
 #ifndef CORE_BASE_ENGINE_STATE_H
 #define CORE_BASE_ENGINE_STATE_H
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The internal state of one Raft member. In struct raft, each field is marked PART(name): only
-// name.c may modify that field, while any file may read it. The script tests/parts checks this.
+// name.c may modify that field, while any file may read it. The script tests/structure/parts checks
+// this.
 #ifndef RAFT_RAFT_STATE_H
 #define RAFT_RAFT_STATE_H
 
