@@ -9,7 +9,8 @@
 //         return conformance_run(&fixture);
 //     }
 //
-// Add the program to `transport_tests` in Makemodule.am, link it with $(transport_libs), and run
+// In Makemodule.am, add the program to `transport_tests`, with $(conformance_suite) among its
+// sources and $(transport_libs) as its libraries. Then run
 // `make -C build check TESTS=tests/transport/conform_NAME`. In the environment,
 // CK_RUN_CASE=delivers_to_all_others selects one test, CK_TIMEOUT_MULTIPLIER=20 suits valgrind, and
 // CONFORMANCE_SEED=N selects other malformed input.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The suite: more than can be taken at once, and readers that do not come (M3).
 #include "endpoints.h"
+#include "harness/test.h"
 
 enum {
     STALL_MS = 500, // nothing blocks; a busy machine may do so
@@ -46,7 +47,9 @@ static void check_loss(enum conformance_loss loss, uint64_t missing)
     }
 }
 
-START_TEST(delivers_a_paced_burst)
+FIXTURE(.set_up = set_up_ends, .tear_down = tear_down_ends, .timeout_s = CONFORMANCE_TIMEOUT_S);
+
+TEST(delivers_a_paced_burst)
 {
     start_ends(3, "g");
     say_paced(0, "g", burst_count());
@@ -55,11 +58,10 @@ START_TEST(delivers_a_paced_burst)
     ck_assert_uint_eq(told_lost(), 0);
     check_stalls();
 }
-END_TEST
 
 // In order, as far as that is promised, and the rest accounted for; then all is as before. A sender
 // may tell what it could not send when it is closed.
-START_TEST(accounts_for_a_burst)
+TEST(accounts_for_a_burst)
 {
     start_ends(3, "g");
     for (int i = 0; i < burst_count(); i++) {
@@ -82,10 +84,9 @@ START_TEST(accounts_for_a_burst)
     check_loss(fixture->burst_loss,
                2 * (uint64_t)sent - (uint64_t)(heard_count(1, 0) + heard_count(2, 0)));
 }
-END_TEST
 
 // The others get everything meanwhile; then it reads what was kept, and hears what is new.
-START_TEST(a_frozen_reader_costs_the_others_nothing)
+TEST(a_frozen_reader_costs_the_others_nothing)
 {
     int count = fixture->reader_keeps + beyond_count();
     // With a short keepalive, the reader would lose its link if this takes long. All ends get the
@@ -112,9 +113,8 @@ START_TEST(a_frozen_reader_costs_the_others_nothing)
     ck_assert_int_eq(ends[2].downs, 0);
     check_loss(fixture->reader_loss, (uint64_t)(sent - heard_count(2, 0)));
 }
-END_TEST
 
-START_TEST(a_slow_reader_costs_the_others_nothing)
+TEST(a_slow_reader_costs_the_others_nothing)
 {
     start_ends(3, "g");
     for (int i = 0; i < beyond_count(); i += SLOW_TURN) {
@@ -131,13 +131,4 @@ START_TEST(a_slow_reader_costs_the_others_nothing)
     host_close(&ends[0], true);
     RUN_UNTIL(ends[0].closeds == 1, 2000);
     check_loss(fixture->reader_loss, (uint64_t)(sent - heard_count(2, 0)));
-}
-END_TEST
-
-void add_burst_tests(Suite *suite)
-{
-    add_test(suite, delivers_a_paced_burst);
-    add_test(suite, accounts_for_a_burst);
-    add_test(suite, a_frozen_reader_costs_the_others_nothing);
-    add_test(suite, a_slow_reader_costs_the_others_nothing);
 }

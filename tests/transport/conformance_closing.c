@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The suite: the end, orderly or at any moment, and what is left after it.
 #include "endpoints.h"
+#include "harness/test.h"
 
 enum {
     CLOSED_MS = 1600, // an orderly one, which may take a second
@@ -8,7 +9,9 @@ enum {
     CYCLES = 5,
 };
 
-START_TEST(an_orderly_close_delivers_what_was_sent)
+FIXTURE(.set_up = set_up_ends, .tear_down = tear_down_ends, .timeout_s = CONFORMANCE_TIMEOUT_S);
+
+TEST(an_orderly_close_delivers_what_was_sent)
 {
     start_ends(3, "g");
     for (int i = 0; i < fixture->window; i++) {
@@ -22,7 +25,6 @@ START_TEST(an_orderly_close_delivers_what_was_sent)
     ck_assert_int_eq(ends[0].downs, 0);
     get_through(1, 2, "g"); // the others go on
 }
-END_TEST
 
 static void close_it(struct host *end)
 {
@@ -38,7 +40,7 @@ static void close_inside_message(struct host *end, const char *group, const void
 }
 
 // A host fails when it is told anything after close() but that it is complete.
-START_TEST(may_be_closed_inside_up)
+TEST(may_be_closed_inside_up)
 {
     struct host *end = prepare_end();
     end->in_up = close_it;
@@ -47,9 +49,8 @@ START_TEST(may_be_closed_inside_up)
     RUN_UNTIL(end->closeds == 1, fixture->up_ms + CLOSED_MS);
     ck_assert_int_eq(end->ups, 1);
 }
-END_TEST
 
-START_TEST(may_be_closed_inside_message)
+TEST(may_be_closed_inside_message)
 {
     start_ends(3, "g");
     ends[1].in_message = close_inside_message;
@@ -60,9 +61,8 @@ START_TEST(may_be_closed_inside_message)
     ck_assert_int_eq(ends[1].messages, 1);
     get_through(0, 2, "g");
 }
-END_TEST
 
-START_TEST(may_be_closed_inside_down)
+TEST(may_be_closed_inside_down, .unless = fixture->kill == NULL)
 {
     start_ends(1, "g");
     ends[0].in_down = close_it;
@@ -70,7 +70,6 @@ START_TEST(may_be_closed_inside_down)
     RUN_UNTIL(ends[0].closeds == 1, fixture->down_ms + CLOSED_MS);
     ck_assert_int_eq(ends[0].downs, 1);
 }
-END_TEST
 
 // After so many rounds of the loops.
 static void close_after(struct host *end, int turns)
@@ -85,7 +84,7 @@ static void close_after(struct host *end, int turns)
     remove_end();
 }
 
-START_TEST(may_be_closed_at_any_moment)
+TEST(may_be_closed_at_any_moment)
 {
     start_ends(1, "g");
     for (int i = 0; i < MOMENTS; i++) {
@@ -93,9 +92,8 @@ START_TEST(may_be_closed_at_any_moment)
     }
     ck_assert_int_eq(ends[0].downs, 0);
 }
-END_TEST
 
-START_TEST(may_be_closed_between_two_attempts)
+TEST(may_be_closed_between_two_attempts, .unless = fixture->kill == NULL)
 {
     start_ends(1, "g");
     fixture->kill(0);
@@ -104,9 +102,8 @@ START_TEST(may_be_closed_between_two_attempts)
         close_after(prepare_end_alone(), 2 * i);
     }
 }
-END_TEST
 
-START_TEST(closes_though_its_server_is_frozen)
+TEST(closes_though_its_server_is_frozen, .unless = fixture->freeze == NULL)
 {
     start_ends(1, "g");
     fixture->freeze(0);
@@ -114,7 +111,6 @@ START_TEST(closes_though_its_server_is_frozen)
     host_close(&ends[0], true);
     RUN_UNTIL(ends[0].closeds == 1, CLOSED_MS);
 }
-END_TEST
 
 // Whoever ends out of order has said nothing before: an agent of Serf crashes when a stream ends
 // that it is about to tell of an event, and only an orderly end waits for that.
@@ -134,7 +130,7 @@ static void live_and_end(bool orderly)
 }
 
 // The first one may leave what a library keeps for ever.
-START_TEST(leaves_no_descriptor_behind)
+TEST(leaves_no_descriptor_behind)
 {
     live_and_end(true);
     int before = count_fds();
@@ -142,21 +138,4 @@ START_TEST(leaves_no_descriptor_behind)
         live_and_end(i % 2 == 0);
     }
     RUN_UNTIL(count_fds() == before, 1000);
-}
-END_TEST
-
-void add_closing_tests(Suite *suite)
-{
-    add_test(suite, an_orderly_close_delivers_what_was_sent);
-    add_test(suite, may_be_closed_inside_up);
-    add_test(suite, may_be_closed_inside_message);
-    add_test(suite, may_be_closed_at_any_moment);
-    add_test(suite, leaves_no_descriptor_behind);
-    if (fixture->kill != NULL) {
-        add_test(suite, may_be_closed_inside_down);
-        add_test(suite, may_be_closed_between_two_attempts);
-    }
-    if (fixture->freeze != NULL) {
-        add_test(suite, closes_though_its_server_is_frozen);
-    }
 }

@@ -4,6 +4,7 @@
 //
 // A seed decides what is sent; CONFORMANCE_SEED=n in the environment sets another one.
 #include "endpoints.h"
+#include "harness/test.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -178,17 +179,11 @@ static void end(void)
     host_stop(&victim);
 }
 
-START_TEST(withstands_hostile_bytes)
+FIXTURE(.set_up = set_up_ends, .tear_down = tear_down_ends, .timeout_s = CONFORMANCE_TIMEOUT_S);
+
+TEST(withstands_hostile_bytes, .unless = fixture->hostile_begin == NULL)
 {
     begin();
     withstand();
     end();
-}
-END_TEST
-
-void add_hostile_tests(Suite *suite)
-{
-    if (fixture->hostile_begin != NULL) {
-        add_test(suite, withstands_hostile_bytes);
-    }
 }

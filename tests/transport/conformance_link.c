@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The suite: up and down, in time and in words.
 #include "endpoints.h"
+#include "harness/test.h"
 
 #include <errno.h>
 #include <string.h>
@@ -22,7 +23,9 @@ static void start_server(void)
     }
 }
 
-START_TEST(comes_up_in_time)
+FIXTURE(.set_up = set_up_ends, .tear_down = tear_down_ends, .timeout_s = CONFORMANCE_TIMEOUT_S);
+
+TEST(comes_up_in_time)
 {
     struct host *end = prepare_end();
     host_open(end);
@@ -31,9 +34,8 @@ START_TEST(comes_up_in_time)
     RUN_UNTIL(end->is_up, fixture->up_ms);
     ck_assert_int_eq(end->downs, 0);
 }
-END_TEST
 
-START_TEST(comes_up_though_its_group_was_left)
+TEST(comes_up_though_its_group_was_left)
 {
     struct host *end = prepare_end();
     host_open(end);
@@ -41,9 +43,8 @@ START_TEST(comes_up_though_its_group_was_left)
     host_leave(end, "g");
     RUN_UNTIL(end->is_up, fixture->up_ms);
 }
-END_TEST
 
-START_TEST(comes_up_without_a_group)
+TEST(comes_up_without_a_group)
 {
     struct host *end = prepare_end();
     host_open(end);
@@ -52,9 +53,8 @@ START_TEST(comes_up_without_a_group)
     host_join(end, "g");
     get_through(0, 1, "g");
 }
-END_TEST
 
-START_TEST(sends_nothing_from_before_it_was_up)
+TEST(sends_nothing_from_before_it_was_up)
 {
     host_open(prepare_end());
     host_join(&ends[0], "g");
@@ -65,9 +65,8 @@ START_TEST(sends_nothing_from_before_it_was_up)
     RUN_UNTIL(ends[0].is_up, fixture->up_ms);
     get_through(0, 1, "g"); // one that is stale has no number, and fails the test
 }
-END_TEST
 
-START_TEST(waits_for_a_server_that_starts_later)
+TEST(waits_for_a_server_that_starts_later, .unless = fixture->kill == NULL)
 {
     for (int i = 0; i < 2; i++) {
         struct host *end = prepare_end();
@@ -87,10 +86,9 @@ START_TEST(waits_for_a_server_that_starts_later)
     get_through(0, 1, "g");
     get_through(1, 0, "g");
 }
-END_TEST
 
 // A host fails when the same reason is told again. Others go on, where they can.
-START_TEST(tells_that_its_server_is_gone)
+TEST(tells_that_its_server_is_gone, .unless = fixture->kill == NULL)
 {
     start_ends(3, "g");
     fixture->kill(0);
@@ -106,7 +104,6 @@ START_TEST(tells_that_its_server_is_gone)
         ck_assert_int_eq(ends[1].downs + ends[2].downs, 0);
     }
 }
-END_TEST
 
 static void return_all(void)
 {
@@ -116,7 +113,7 @@ static void return_all(void)
     }
 }
 
-START_TEST(returns_with_its_server)
+TEST(returns_with_its_server, .unless = fixture->kill == NULL)
 {
     start_ends(3, "g");
     host_join(&ends[0], "left");
@@ -136,10 +133,9 @@ START_TEST(returns_with_its_server)
     get_through(1, 0, "g");
     ck_assert(!heard(0, 1, left));
 }
-END_TEST
 
 // A message that was taken for the lost connection is not sent on the next one.
-START_TEST(sends_nothing_stale)
+TEST(sends_nothing_stale, .unless = fixture->freeze == NULL)
 {
     start_ends(3, "g");
     fixture->freeze(0);
@@ -157,9 +153,8 @@ START_TEST(sends_nothing_stale)
         ck_assert(!heard(1, 0, first + i) && !heard(2, 0, first + i));
     }
 }
-END_TEST
 
-START_TEST(notices_a_frozen_server)
+TEST(notices_a_frozen_server, .unless = fixture->freeze == NULL)
 {
     struct host *end = prepare_end();
     end->config.keepalive_ns = 1000000000;
@@ -175,11 +170,10 @@ START_TEST(notices_a_frozen_server)
     RUN_UNTIL(end->is_up && ends[1].is_up, fixture->return_ms);
     get_through(0, 1, "g");
 }
-END_TEST
 
 // --- A server that takes all, and brings nothing -------------------------------------------------
 
-START_TEST(is_not_up_before_it_hears)
+TEST(is_not_up_before_it_hears, .unless = fixture->deafen == NULL)
 {
     host_open(prepare_end());
     fixture->deafen(0);
@@ -193,7 +187,6 @@ START_TEST(is_not_up_before_it_hears)
     get_through(0, 1, "g");
     get_through(1, 0, "g");
 }
-END_TEST
 
 static void await_deafness(int at, int from)
 {
@@ -204,7 +197,7 @@ static void await_deafness(int at, int from)
     }
 }
 
-START_TEST(tells_that_it_hears_no_longer)
+TEST(tells_that_it_hears_no_longer, .unless = fixture->deafen == NULL)
 {
     start_ends(3, "g");
     fixture->deafen(1);
@@ -222,26 +215,4 @@ START_TEST(tells_that_it_hears_no_longer)
     ck_assert_int_eq(ends[1].downs, 1);
     get_through(0, 1, "g");
     ck_assert_int_eq(ends[0].downs + ends[2].downs, 0);
-}
-END_TEST
-
-void add_link_tests(Suite *suite)
-{
-    add_test(suite, comes_up_in_time);
-    add_test(suite, comes_up_though_its_group_was_left);
-    add_test(suite, comes_up_without_a_group);
-    add_test(suite, sends_nothing_from_before_it_was_up);
-    if (fixture->kill != NULL) {
-        add_test(suite, waits_for_a_server_that_starts_later);
-        add_test(suite, tells_that_its_server_is_gone);
-        add_test(suite, returns_with_its_server);
-    }
-    if (fixture->freeze != NULL) {
-        add_test(suite, sends_nothing_stale);
-        add_test(suite, notices_a_frozen_server);
-    }
-    if (fixture->deafen != NULL) {
-        add_test(suite, is_not_up_before_it_hears);
-        add_test(suite, tells_that_it_hears_no_longer);
-    }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The suite: what is sent reaches whom it is for, and only them.
 #include "endpoints.h"
+#include "harness/test.h"
 
 #include <errno.h>
 #include <string.h>
@@ -28,7 +29,9 @@ static void say_to_all(int from)
     RUN_UNTIL(all_heard(from, number), fixture->delivery_ms);
 }
 
-START_TEST(delivers_to_all_others)
+FIXTURE(.set_up = set_up_ends, .tear_down = tear_down_ends, .timeout_s = CONFORMANCE_TIMEOUT_S);
+
+TEST(delivers_to_all_others)
 {
     start_ends(CONFORMANCE_ENDS_MAX, "g");
     for (int from = 0; from < CONFORMANCE_ENDS_MAX; from++) {
@@ -36,9 +39,8 @@ START_TEST(delivers_to_all_others)
         ck_assert_str_eq(ends[(from + 1) % CONFORMANCE_ENDS_MAX].group, "g");
     }
 }
-END_TEST
 
-START_TEST(does_not_hear_itself)
+TEST(does_not_hear_itself, .unless = fixture->ops->echoes)
 {
     start_ends(2, "g");
     for (int i = 0; i < 5; i++) {
@@ -48,7 +50,6 @@ START_TEST(does_not_hear_itself)
     get_through(1, 0, "g"); // what would have come before
     ck_assert_int_eq(heard_count(0, 0), 0);
 }
-END_TEST
 
 // Three that speak at the same time.
 static void exchange(void)
@@ -61,25 +62,23 @@ static void exchange(void)
     }
 }
 
-START_TEST(keeps_the_order)
+TEST(keeps_the_order, .unless = fixture->reorders)
 {
     exchange();
     for (int pair = 0; pair < 9; pair++) {
         ck_assert_int_eq(disorder_count(pair / 3, pair % 3), 0);
     }
 }
-END_TEST
 
-START_TEST(delivers_nothing_twice)
+TEST(delivers_nothing_twice, .unless = fixture->repeats)
 {
     exchange();
     for (int pair = 0; pair < 9; pair++) {
         ck_assert_int_eq(heard_again_count(pair / 3, pair % 3), 0);
     }
 }
-END_TEST
 
-START_TEST(delivers_equal_messages)
+TEST(delivers_equal_messages, .unless = fixture->merges_equal)
 {
     start_ends(3, "g");
     for (int at = 0; at < 3; at++) {
@@ -91,11 +90,10 @@ START_TEST(delivers_equal_messages)
     host_say(&ends[0], "g", "equal");
     RUN_UNTIL(ends[2].messages >= 3, fixture->delivery_ms);
 }
-END_TEST
 
 // --- Groups and names --------------------------------------------------------------------------
 
-START_TEST(keeps_groups_apart)
+TEST(keeps_groups_apart)
 {
     start_ends(3, "one");
     host_join(&ends[0], "two");
@@ -108,9 +106,8 @@ START_TEST(keeps_groups_apart)
     ck_assert(!heard(2, 0, two));
     ck_assert_int_lt(try_say(2, "two", MESSAGE_BYTES), 0); // not joined
 }
-END_TEST
 
-START_TEST(keeps_prefixes_apart)
+TEST(keeps_prefixes_apart)
 {
     for (int i = 0; i < 4; i++) {
         struct host *end = prepare_end();
@@ -128,7 +125,6 @@ START_TEST(keeps_prefixes_apart)
     ck_assert_int_eq(heard_count(0, 1) + heard_count(1, 0), 0);
     ck_assert_int_eq(heard_count(2, 1) + heard_count(3, 0), 0);
 }
-END_TEST
 
 // 64 bytes
 static const char longest[] = "\xc3\xa4\xc3\xb6\xc3\xbc\xc3\x9f\xc3\xa4\xc3\xb6\xc3\xbc\xc3\x9f"
@@ -160,7 +156,7 @@ static const char *const names[] = {
     longest,
 };
 
-START_TEST(takes_any_name_of_a_group)
+TEST(takes_any_name_of_a_group)
 {
     for (int i = 0; i < 2; i++) {
         host_open(prepare_end());
@@ -174,9 +170,8 @@ START_TEST(takes_any_name_of_a_group)
         RUN_UNTIL(heard(1, 0, number), fixture->delivery_ms);
     }
 }
-END_TEST
 
-START_TEST(lets_two_of_one_name_be)
+TEST(lets_two_of_one_name_be)
 {
     for (int i = 0; i < 3; i++) {
         struct host *end = prepare_end();
@@ -193,9 +188,8 @@ START_TEST(lets_two_of_one_name_be)
     }
     ck_assert_int_eq(ends[0].downs + ends[1].downs + ends[2].downs, 0);
 }
-END_TEST
 
-START_TEST(joins_and_leaves_while_up)
+TEST(joins_and_leaves_while_up)
 {
     start_ends(3, "g");
     for (int round = 0; round < 3; round++) {
@@ -213,7 +207,6 @@ START_TEST(joins_and_leaves_while_up)
     }
     ck_assert_int_eq(ends[0].downs + ends[1].downs + ends[2].downs, 0);
 }
-END_TEST
 
 static void leave(struct host *end, const char *group, const void *bytes, size_t len)
 {
@@ -223,7 +216,7 @@ static void leave(struct host *end, const char *group, const void *bytes, size_t
     ck_assert_str_eq(group, "g"); // lasts for the call
 }
 
-START_TEST(may_be_left_inside_message)
+TEST(may_be_left_inside_message)
 {
     start_ends(2, "g");
     host_join(&ends[1], "other");
@@ -244,11 +237,10 @@ START_TEST(may_be_left_inside_message)
     }
     ck_assert_str_eq(ends[1].group, "other");
 }
-END_TEST
 
 // --- Sizes -------------------------------------------------------------------------------------
 
-START_TEST(carries_packets_of_any_length)
+TEST(carries_packets_of_any_length)
 {
     start_ends(2, "g");
     size_t most = packet_max(0, "g");
@@ -262,9 +254,8 @@ START_TEST(carries_packets_of_any_length)
     RUN_UNTIL(heard(1, 0, number), fixture->delivery_ms);
     ck_assert_uint_eq(ends[1].length, most);
 }
-END_TEST
 
-START_TEST(refuses_a_longer_packet)
+TEST(refuses_a_longer_packet)
 {
     start_ends(2, "g");
     size_t most = packet_max(0, "g");
@@ -276,11 +267,10 @@ START_TEST(refuses_a_longer_packet)
     ck_assert_int_eq(heard_count(1, 0), 1);
     ck_assert_int_eq(ends[0].downs, 0);
 }
-END_TEST
 
 // --- Proofs (J3) -------------------------------------------------------------------------------
 
-START_TEST(proves_what_was_sent)
+TEST(proves_what_was_sent, .unless = !fixture->ops->proves)
 {
     start_ends(2, "g");
     for (int i = 0; i < 10; i++) {
@@ -296,9 +286,9 @@ START_TEST(proves_what_was_sent)
     RUN_UNTIL(heard_count(1, 0) == 5, fixture->delivery_ms);
     ck_assert_int_eq(ends[1].messages, 5); // prove() is not seen
 }
-END_TEST
 
-START_TEST(proves_nothing_while_its_server_is_frozen)
+TEST(proves_nothing_while_its_server_is_frozen,
+     .unless = !fixture->ops->proves || fixture->freeze == NULL)
 {
     start_ends(1, "g");
     fixture->freeze(0);
@@ -310,36 +300,4 @@ START_TEST(proves_nothing_while_its_server_is_frozen)
     fixture->thaw(0);
     RUN_UNTIL(ends[0].proved_ns >= frozen_ns, fixture->delivery_ms);
     ck_assert(!ends[0].unordered);
-}
-END_TEST
-
-void add_message_tests(Suite *suite)
-{
-    add_test(suite, delivers_to_all_others);
-    if (!fixture->ops->echoes) {
-        add_test(suite, does_not_hear_itself);
-    }
-    if (!fixture->reorders) {
-        add_test(suite, keeps_the_order);
-    }
-    if (!fixture->repeats) {
-        add_test(suite, delivers_nothing_twice);
-    }
-    if (!fixture->merges_equal) {
-        add_test(suite, delivers_equal_messages);
-    }
-    add_test(suite, keeps_groups_apart);
-    add_test(suite, keeps_prefixes_apart);
-    add_test(suite, takes_any_name_of_a_group);
-    add_test(suite, lets_two_of_one_name_be);
-    add_test(suite, joins_and_leaves_while_up);
-    add_test(suite, may_be_left_inside_message);
-    add_test(suite, carries_packets_of_any_length);
-    add_test(suite, refuses_a_longer_packet);
-    if (fixture->ops->proves) {
-        add_test(suite, proves_what_was_sent);
-        if (fixture->freeze != NULL) {
-            add_test(suite, proves_nothing_while_its_server_is_frozen);
-        }
-    }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The suite: who is there, for transports that can tell.
 #include "endpoints.h"
+#include "harness/test.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -62,14 +63,15 @@ static void start_and_announce(int count)
     }
 }
 
-START_TEST(tells_each_of_the_others)
+FIXTURE(.set_up = set_up_ends, .tear_down = tear_down_ends, .timeout_s = CONFORMANCE_TIMEOUT_S);
+
+TEST(tells_each_of_the_others, .unless = fixture->told_ms == 0)
 {
     start_and_announce(3);
     await_all_told(3);
 }
-END_TEST
 
-START_TEST(tells_what_was_announced_before_up)
+TEST(tells_what_was_announced_before_up, .unless = fixture->told_ms == 0)
 {
     host_open(prepare_end());
     host_join(&ends[0], "g");
@@ -77,9 +79,8 @@ START_TEST(tells_what_was_announced_before_up)
     start_ends(1, "g");
     await_told(1, 0, heres[0]);
 }
-END_TEST
 
-START_TEST(tells_who_comes_later)
+TEST(tells_who_comes_later, .unless = fixture->told_ms == 0)
 {
     start_and_announce(2);
     await_all_told(2);
@@ -87,9 +88,8 @@ START_TEST(tells_who_comes_later)
     await_told(2, 0, heres[0]);
     await_told(2, 1, heres[1]);
 }
-END_TEST
 
-START_TEST(tells_what_has_changed)
+TEST(tells_what_has_changed, .unless = fixture->told_ms == 0)
 {
     start_and_announce(2);
     await_all_told(2);
@@ -97,7 +97,6 @@ START_TEST(tells_what_has_changed)
     announce(0, "{\"n\":9}");
     await_told(1, 0, "+{\"n\":9}");
 }
-END_TEST
 
 static void check_close(bool orderly)
 {
@@ -109,19 +108,17 @@ static void check_close(bool orderly)
     ck_assert(is_told(1, 2, heres[2]));
 }
 
-START_TEST(tells_who_has_ended)
+TEST(tells_who_has_ended, .unless = fixture->told_ms == 0)
 {
     check_close(true);
 }
-END_TEST
 
-START_TEST(tells_who_was_closed_at_once)
+TEST(tells_who_was_closed_at_once, .unless = fixture->told_ms == 0)
 {
     check_close(false);
 }
-END_TEST
 
-START_TEST(tells_whose_server_is_gone)
+TEST(tells_whose_server_is_gone, .unless = fixture->told_ms == 0 || !fixture->own_servers)
 {
     start_and_announce(3);
     await_all_told(3);
@@ -132,7 +129,6 @@ START_TEST(tells_whose_server_is_gone)
     RUN_UNTIL(is_told(1, 0, heres[0]) && is_told(2, 0, heres[0]),
               fixture->return_ms + fixture->told_ms);
 }
-END_TEST
 
 static void close_it(struct host *host)
 {
@@ -157,16 +153,15 @@ static struct host *start_fourth(void (*in_peer)(struct host *host))
 }
 
 // A host fails when it is told anything after close() but that it is complete.
-START_TEST(may_be_closed_inside_peer)
+TEST(may_be_closed_inside_peer, .unless = fixture->told_ms == 0)
 {
     struct host *fourth = start_fourth(close_it);
     RUN_UNTIL(fourth->closeds == 1, fixture->up_ms + fixture->told_ms + SOON_MS);
     ck_assert_ptr_eq(strchr(fourth->peers, '\n'), strrchr(fourth->peers, '\n'));
 }
-END_TEST
 
 // A transport that tells of peers for all groups may go on with that after a group was left.
-START_TEST(may_be_left_inside_peer)
+TEST(may_be_left_inside_peer, .unless = fixture->told_ms == 0)
 {
     struct host *fourth = start_fourth(leave_it);
     RUN_UNTIL(fourth->is_up && fourth->peers[0] != '\0', fixture->up_ms + fixture->told_ms);
@@ -177,23 +172,4 @@ START_TEST(may_be_left_inside_peer)
         await_told(3, of, heres[of]);
     }
     await_told(0, 3, "+{\"n\":3}");
-}
-END_TEST
-
-void add_presence_tests(Suite *suite)
-{
-    if (fixture->told_ms == 0) {
-        return;
-    }
-    add_test(suite, tells_each_of_the_others);
-    add_test(suite, tells_what_was_announced_before_up);
-    add_test(suite, tells_who_comes_later);
-    add_test(suite, tells_what_has_changed);
-    add_test(suite, tells_who_has_ended);
-    add_test(suite, tells_who_was_closed_at_once);
-    add_test(suite, may_be_closed_inside_peer);
-    add_test(suite, may_be_left_inside_peer);
-    if (fixture->own_servers) {
-        add_test(suite, tells_whose_server_is_gone);
-    }
 }

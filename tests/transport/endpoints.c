@@ -211,9 +211,9 @@ uint64_t told_lost(void)
     return lost;
 }
 
-// --- Tests -------------------------------------------------------------------------------------
+// --- Fixture -----------------------------------------------------------------------------------
 
-static void set_up(void)
+void set_up_ends(void)
 {
     end_count = 0;
     lost_in_logs = 0;
@@ -225,7 +225,7 @@ static void set_up(void)
 }
 
 // Messages that are still under way do not count.
-static void tear_down(void)
+void tear_down_ends(void)
 {
     for (int i = 0; i < end_count; i++) {
         ends[i].in_message = NULL;
@@ -236,13 +236,4 @@ static void tear_down(void)
     if (fixture->tear_down != NULL) {
         fixture->tear_down();
     }
-}
-
-void add_test(Suite *suite, const TTest *test)
-{
-    TCase *one = tcase_create(test->name);
-    tcase_set_timeout(one, 60);
-    tcase_add_checked_fixture(one, set_up, tear_down);
-    tcase_add_test(one, test);
-    suite_add_tcase(suite, one);
 }

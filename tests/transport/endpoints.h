@@ -42,13 +42,9 @@ uint64_t told_lost(void);
 // tells that it will.
 void get_through(int from, int to, const char *group);
 
-// The parts of the suite.
-void add_test(Suite *suite, const TTest *test);
-void add_message_tests(Suite *suite);
-void add_burst_tests(Suite *suite);
-void add_link_tests(Suite *suite);
-void add_closing_tests(Suite *suite);
-void add_hostile_tests(Suite *suite);
-void add_presence_tests(Suite *suite);
+// The FIXTURE of every test of the suite.
+enum { CONFORMANCE_TIMEOUT_S = 60 };
+void set_up_ends(void);
+void tear_down_ends(void);
 
 #endif

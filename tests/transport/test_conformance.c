@@ -120,30 +120,30 @@ static const struct fault {
     const char *name;
     struct actor_transport_ops ops;
     struct actor_transport_host_ops told;
-    const char *found_by; // each followed by a space
+    const char *found_by; // in the order in which they run, each followed by a space
 } faults[] = {
     {.name = "none", .found_by = ""},
     {.name = "loses one packet in ten",
      .ops.send = send_nine_in_ten,
-     .found_by = "keeps_the_order "
+     .found_by = "delivers_a_paced_burst "
+                 "accounts_for_a_burst "
+                 "a_frozen_reader_costs_the_others_nothing "
+                 "a_slow_reader_costs_the_others_nothing "
+                 "keeps_the_order "
                  "delivers_nothing_twice "
                  "takes_any_name_of_a_group "
                  "lets_two_of_one_name_be "
-                 "carries_packets_of_any_length "
-                 "delivers_a_paced_burst "
-                 "accounts_for_a_burst "
-                 "a_frozen_reader_costs_the_others_nothing "
-                 "a_slow_reader_costs_the_others_nothing "},
+                 "carries_packets_of_any_length "},
     {.name = "takes packets that are too long",
      .ops.send = send_the_beginning,
      .found_by = "refuses_a_longer_packet "},
     {.name = "takes packets while it is down",
      .ops.send = send_or_forget,
-     .found_by = "keeps_groups_apart "
-                 "joins_and_leaves_while_up "
-                 "comes_up_in_time "
+     .found_by = "comes_up_in_time "
                  "sends_nothing_from_before_it_was_up "
-                 "tells_that_its_server_is_gone "},
+                 "tells_that_its_server_is_gone "
+                 "keeps_groups_apart "
+                 "joins_and_leaves_while_up "},
     {.name = "waits in a call",
      .ops.send = send_at_leisure,
      .found_by = "delivers_a_paced_burst "
@@ -155,16 +155,16 @@ static const struct fault {
      .found_by = "leaves_no_descriptor_behind "},
     {.name = "delivers twice",
      .told.message = message_twice,
-     .found_by = "delivers_nothing_twice "
-                 "may_be_left_inside_message "
-                 "may_be_closed_inside_message "},
+     .found_by = "may_be_closed_inside_message "
+                 "delivers_nothing_twice "
+                 "may_be_left_inside_message "},
     {.name = "tells a reason twice",
      .told.down = down_twice,
-     .found_by = "waits_for_a_server_that_starts_later "
+     .found_by = "may_be_closed_inside_down "
+                 "may_be_closed_between_two_attempts "
+                 "waits_for_a_server_that_starts_later "
                  "tells_that_its_server_is_gone "
-                 "returns_with_its_server "
-                 "may_be_closed_inside_down "
-                 "may_be_closed_between_two_attempts "},
+                 "returns_with_its_server "},
     {.name = "never comes up again",
      .told = {.down = note_down, .up = up_once},
      .found_by = "waits_for_a_server_that_starts_later "
