@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The pieces of src/strict/raft: the log in its ring, lists of members, and one member that anybody
 // may write to. Whole groups are in cluster_swarm.c and schedules.
-#include <check.h>
 
+#include "harness/test.h"
 #include "sim/world/prng.h"
 #include "strict/raft/configuration.h"
 #include "strict/raft/leadership.h"
@@ -40,7 +40,7 @@ static bool is_kept(const struct raft_log *log, const struct copy *copies)
     return is_same;
 }
 
-START_TEST(log_keeps_its_entries)
+TEST(log_keeps_its_entries)
 {
     static struct copy copies[20001];
     static uint8_t bytes[BYTES];
@@ -73,9 +73,8 @@ START_TEST(log_keeps_its_entries)
     ck_assert_uint_gt(refused, 100);
     free(headers);
 }
-END_TEST
 
-START_TEST(log_keeps_room_for_its_leader)
+TEST(log_keeps_room_for_its_leader)
 {
     uint8_t bytes[BYTES], data[1] = {0};
     void *headers = calloc(HEADS, raft_header_bytes());
@@ -90,11 +89,10 @@ START_TEST(log_keeps_room_for_its_leader)
     ck_assert(raft_log_has_capacity(&log, 1, false));
     free(headers);
 }
-END_TEST
 
 // --- Members -------------------------------------------------------------------------------------
 
-START_TEST(majority_agrees_on_what_most_have)
+TEST(majority_agrees_on_what_most_have)
 {
     ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){5}, 1), 5);
     ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){5, 9}, 2), 5);
@@ -102,9 +100,8 @@ START_TEST(majority_agrees_on_what_most_have)
     ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){1, 9, 5, 7}, 4), 5);
     ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){1, 9, 5, 7, 3}, 5), 5);
 }
-END_TEST
 
-START_TEST(members_are_read_as_written)
+TEST(members_are_read_as_written)
 {
     struct raft_members members = {3, {{1, true}, {RAFT_NUMBER_MAX, false}, {77, true}}}, again;
     uint8_t bytes[CONFIGURATION_BYTES_MAX];
@@ -121,9 +118,8 @@ START_TEST(members_are_read_as_written)
     memcpy(bytes, bytes + 18, 9); // one stands there twice
     ck_assert(!configuration_decode(&again, bytes, len));
 }
-END_TEST
 
-START_TEST(members_change_one_at_a_time)
+TEST(members_change_one_at_a_time)
 {
     struct raft_members members = {1, {{1, true}}};
     ck_assert_int_eq(configuration_change(&members, 1, RAFT_NO_MEMBER), RAFT_LAST_VOTER);
@@ -141,7 +137,6 @@ START_TEST(members_change_one_at_a_time)
     ck_assert_int_eq(configuration_change(&members, 3, RAFT_NO_MEMBER), RAFT_ACCEPTED);
     ck_assert_uint_eq(configuration_voter_count(&members), RAFT_VOTERS_MAX - 1);
 }
-END_TEST
 
 // --- A member alone ------------------------------------------------------------------------------
 
@@ -210,7 +205,7 @@ static void store(struct alone *a, int64_t now_ns)
     }
 }
 
-START_TEST(lone_voter_leads_once_its_vote_is_durable)
+TEST(lone_voter_leads_once_its_vote_is_durable)
 {
     static struct alone a;
     setup(&a);
@@ -228,7 +223,6 @@ START_TEST(lone_voter_leads_once_its_vote_is_durable)
     ck_assert_int_eq(raft_lease_until_ns(a.raft), now_ns + 900);
     teardown(&a);
 }
-END_TEST
 
 // --- A leader of three ---------------------------------------------------------------------------
 
@@ -279,7 +273,7 @@ static int64_t lead_three(struct alone *a, struct raft_message *last)
     return now_ns;
 }
 
-START_TEST(dead_voter_is_no_successor)
+TEST(dead_voter_is_no_successor)
 {
     static struct alone a;
     struct raft_message last[4] = {0};
@@ -310,7 +304,8 @@ START_TEST(dead_voter_is_no_successor)
     ck_assert_int_eq(raft_lease_until_ns(a.raft), 0);
     teardown(&a);
 }
-END_TEST
+
+CASE("Q5: last extension");
 
 // Sends the next heartbeat, which only `responder` acknowledges, or no member if that is 0.
 static void heartbeat(struct alone *a, struct raft_message last[4], uint64_t responder,
@@ -323,7 +318,7 @@ static void heartbeat(struct alone *a, struct raft_message last[4], uint64_t res
     }
 }
 
-START_TEST(cut_off_leader_reports_its_last_extension_in_time)
+TEST(cut_off_leader_reports_its_last_extension_in_time)
 {
     static struct alone a;
     struct raft_message last[4] = {0};
@@ -337,7 +332,8 @@ START_TEST(cut_off_leader_reports_its_last_extension_in_time)
     ck_assert_int_eq(raft_lease_until_ns(a.raft), end_ns);
     teardown(&a);
 }
-END_TEST
+
+CASE("Q26: disabled leader");
 
 static struct leadership_effects poll_role(struct leadership *role, const struct alone *a,
                                            int64_t now_ns)
@@ -348,7 +344,7 @@ static struct leadership_effects poll_role(struct leadership *role, const struct
     return fx;
 }
 
-START_TEST(disabled_leader_passes_on_to_the_next_live_voter_once_in_a_timeout)
+TEST(disabled_leader_passes_on_to_the_next_live_voter_once_in_a_timeout)
 {
     static struct alone a;
     struct raft_message last[4] = {0};
@@ -366,9 +362,10 @@ START_TEST(disabled_leader_passes_on_to_the_next_live_voter_once_in_a_timeout)
     ck_assert_uint_eq(poll_role(&role, &a, now_ns).successor, 3);
     teardown(&a);
 }
-END_TEST
 
-START_TEST(removed_leader_lets_a_retained_lease_run_out)
+CASE("removed_leader_lets_a_retained_lease_run_out");
+
+TEST(removed_leader_lets_a_retained_lease_run_out)
 {
     static struct alone a;
     for (int is_retained = 0; is_retained < 2; is_retained++) {
@@ -389,10 +386,11 @@ START_TEST(removed_leader_lets_a_retained_lease_run_out)
         teardown(&a);
     }
 }
-END_TEST
+
+CASE("whoever_stores_last_hears_at_once_what_is_committed");
 
 // Else its own calls would be answered with the next beat.
-START_TEST(whoever_stores_last_hears_at_once_what_is_committed)
+TEST(whoever_stores_last_hears_at_once_what_is_committed)
 {
     static struct alone a;
     struct raft_message last[4] = {0};
@@ -406,9 +404,10 @@ START_TEST(whoever_stores_last_hears_at_once_what_is_committed)
     ck_assert_uint_eq(last[2].commit, raft_last(a.raft));
     teardown(&a);
 }
-END_TEST
 
 // --- A stranger ----------------------------------------------------------------------------------
+
+CASE("nothing_that_is_heard_ends_a_member");
 
 // Fields that are near what could be true do most.
 static struct raft_message draw_message(struct prng *prng, const struct raft *raft,
@@ -444,7 +443,7 @@ static struct raft_message draw_message(struct prng *prng, const struct raft *ra
     return m;
 }
 
-START_TEST(nothing_that_is_heard_ends_a_member)
+TEST(nothing_that_is_heard_ends_a_member)
 {
     static struct alone a;
     struct raft_entry entries[4];
@@ -474,9 +473,10 @@ START_TEST(nothing_that_is_heard_ends_a_member)
     ck_assert(leads > 0 && paradoxes > 0);
     teardown(&a);
 }
-END_TEST
 
-START_TEST(entries_of_term_0_are_ignored)
+CASE("entries_of_term_0_are_ignored");
+
+TEST(entries_of_term_0_are_ignored)
 {
     static struct alone a;
     const struct raft_entry entries[2] = {{.type = RAFT_COMMAND}, {.type = RAFT_COMMAND}};
@@ -492,39 +492,4 @@ START_TEST(entries_of_term_0_are_ignored)
     step(&a, (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = 1, .message = &m});
     ck_assert_uint_eq(raft_leader(a.raft), 0);
     teardown(&a);
-}
-END_TEST
-
-static void add_case(Suite *suite, const char *name, const TTest *test)
-{
-    TCase *one = tcase_create(name);
-    tcase_add_test(one, test);
-    suite_add_tcase(suite, one);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("raft");
-    add_case(suite, "log_keeps_its_entries", log_keeps_its_entries);
-    add_case(suite, "log_keeps_room_for_its_leader", log_keeps_room_for_its_leader);
-    add_case(suite, "majority_agrees_on_what_most_have", majority_agrees_on_what_most_have);
-    add_case(suite, "members_are_read_as_written", members_are_read_as_written);
-    add_case(suite, "members_change_one_at_a_time", members_change_one_at_a_time);
-    add_case(suite, "lone_voter_leads_once_its_vote_is_durable",
-             lone_voter_leads_once_its_vote_is_durable);
-    add_case(suite, "whoever_stores_last_hears_at_once_what_is_committed",
-             whoever_stores_last_hears_at_once_what_is_committed);
-    add_case(suite, "entries_of_term_0_are_ignored", entries_of_term_0_are_ignored);
-    add_case(suite, "dead_voter_is_no_successor", dead_voter_is_no_successor);
-    add_case(suite, "Q5: last extension", cut_off_leader_reports_its_last_extension_in_time);
-    add_case(suite, "Q26: disabled leader",
-             disabled_leader_passes_on_to_the_next_live_voter_once_in_a_timeout);
-    add_case(suite, "removed_leader_lets_a_retained_lease_run_out",
-             removed_leader_lets_a_retained_lease_run_out);
-    add_case(suite, "nothing_that_is_heard_ends_a_member", nothing_that_is_heard_ends_a_member);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
