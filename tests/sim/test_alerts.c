@@ -4,8 +4,8 @@
 // each world prints its messages.
 #include "alerts/world.h"
 #include "base/util/time_units.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -121,7 +121,10 @@ static uint64_t setting(const char *name, uint64_t otherwise)
     return text != NULL ? strtoull(text, NULL, 10) : otherwise;
 }
 
-START_TEST(last_message_becomes_true)
+FIXTURE(.timeout_s = TEST_NO_TIMEOUT);
+CASE("AL3: worlds");
+
+TEST(last_message_becomes_true, .loops = KINDS)
 {
     const uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 140);
     int late = 0, messages = 0, repeats = 0;
@@ -153,9 +156,10 @@ START_TEST(last_message_becomes_true)
     fflush(stdout);
     ck_assert_uint_le((uint64_t)late, (seeds + 499) / 500);
 }
-END_TEST
 
 // --- Single rules --------------------------------------------------------------------------------
+
+CASE("AL1: doubt");
 
 // Returns the agent that holds the post after the first message.
 static struct agent *settle(int seed, int count)
@@ -171,7 +175,7 @@ static struct agent *other_than(const struct agent *a)
     return &world.agents[a == world.agents];
 }
 
-START_TEST(crash_during_an_attempt_is_mended)
+TEST(crash_during_an_attempt_is_mended)
 {
     struct agent *a = settle(_i, 1);
     restart(a, 5, FILE_KEPT);
@@ -189,9 +193,10 @@ START_TEST(crash_during_an_attempt_is_mended)
     run_for(QUIET);
     expect(world.messages == 4 && is_true(), "the second leave is reported");
 }
-END_TEST
 
-START_TEST(holder_that_fails_is_replaced)
+CASE("AL2: failure");
+
+TEST(holder_that_fails_is_replaced, .loops = 4)
 {
     struct agent *holder = settle(_i, 2);
     holder->barred = world.now + QUIET;
@@ -201,9 +206,10 @@ START_TEST(holder_that_fails_is_replaced)
     run_for(2 * QUIET);
     expect(world.messages == 2, "its receipt ends the retries");
 }
-END_TEST
 
-START_TEST(missed_message_is_corrected_for_an_agent_that_fails)
+CASE("AL2: missed");
+
+TEST(missed_message_is_corrected_for_an_agent_that_fails)
 {
     struct agent *holder = settle(_i, 2);
     restart(other_than(holder), QUIET, FILE_KEPT);
@@ -213,9 +219,10 @@ START_TEST(missed_message_is_corrected_for_an_agent_that_fails)
     run_for(HOUR);
     expect(world.messages == 3 && is_true(), "the other agent reports its own return");
 }
-END_TEST
 
-START_TEST(holder_that_was_cut_off_asks_first)
+CASE("AL2: link");
+
+TEST(holder_that_was_cut_off_asks_first, .loops = 4)
 {
     struct agent *holder = settle(_i, 2);
     holder->cut = world.now + 5;
@@ -226,9 +233,10 @@ START_TEST(holder_that_was_cut_off_asks_first)
     run_for(2 * QUIET);
     expect(is_true() && world.repeats == 0, "one agent takes the post");
 }
-END_TEST
 
-START_TEST(agent_that_knows_more_takes_the_post)
+CASE("AL4: more");
+
+TEST(agent_that_knows_more_takes_the_post, .loops = 4)
 {
     other_than(settle(_i, 2))->extra = OLD;
     run_for(INTERVAL);
@@ -236,9 +244,10 @@ START_TEST(agent_that_knows_more_takes_the_post)
     run_for(HOUR);
     expect(world.messages == 2 && is_true(), "the larger set is sent once");
 }
-END_TEST
 
-START_TEST(agent_without_stations_gives_way)
+CASE("AL5: stations");
+
+TEST(agent_without_stations_gives_way, .loops = 4)
 {
     open_world((uint64_t)_i, 2);
     world.agents[0].has_stations = false;
@@ -253,9 +262,10 @@ START_TEST(agent_without_stations_gives_way)
     run_for(QUIET);
     expect(world.messages == 2 && is_true(), "the other agent's death is reported");
 }
-END_TEST
 
-START_TEST(plain_members_report_the_only_agent_with_stations)
+CASE("AL5: six members");
+
+TEST(plain_members_report_the_only_agent_with_stations, .loops = 20)
 {
     open_world((uint64_t)_i, AGENTS_MAX);
     FOR_AGENTS (a) {
@@ -269,9 +279,10 @@ START_TEST(plain_members_report_the_only_agent_with_stations)
     run_for(QUIET);
     expect(world.messages == 3 && world.last.from == 0, "its return is its own message");
 }
-END_TEST
 
-START_TEST(plain_member_sends_only_alarms_for_an_agent_that_fails)
+CASE("AL5: failing");
+
+TEST(plain_member_sends_only_alarms_for_an_agent_that_fails, .loops = 4)
 {
     open_world((uint64_t)_i, 3);
     world.agents[1].has_stations = world.agents[2].has_stations = false;
@@ -284,9 +295,10 @@ START_TEST(plain_member_sends_only_alarms_for_an_agent_that_fails)
     run_for(2 * QUIET);
     expect(world.messages == 2 && world.last.names == 1 << 2, "an alarm, and no all-clear");
 }
-END_TEST
 
-START_TEST(restarted_agent_tells_of_its_delivery)
+CASE("AL3: later");
+
+TEST(restarted_agent_tells_of_its_delivery, .loops = 4)
 {
     struct agent *holder = settle(_i, 2);
     world.dead = STATION;
@@ -297,9 +309,10 @@ START_TEST(restarted_agent_tells_of_its_delivery)
     run_for(QUIET);
     expect(world.messages == 2, "the agent that has missed the receipt repeats nothing");
 }
-END_TEST
 
-START_TEST(agent_that_knows_of_a_past_absence_takes_the_post)
+CASE("AL4: past");
+
+TEST(agent_that_knows_of_a_past_absence_takes_the_post)
 {
     struct agent *other = other_than(settle(_i, 2));
     other->extra = OLD;
@@ -308,18 +321,20 @@ START_TEST(agent_that_knows_of_a_past_absence_takes_the_post)
     run_for(QUIET);
     expect(world.messages == 2 && world.last.was_away == OLD, "the absence is told once");
 }
-END_TEST
 
-START_TEST(agent_that_is_catching_up_is_silent)
+CASE("AL5: catching up");
+
+TEST(agent_that_is_catching_up_is_silent)
 {
     open_world((uint64_t)_i, 1);
     world.agents[0].caught_up = QUIET;
     run_for(2 * QUIET);
     expect(world.messages == 1 && world.last.time > QUIET, "an outdated set is not sent");
 }
-END_TEST
 
-START_TEST(wait_interval_and_repeat_are_kept)
+CASE("AL6: times");
+
+TEST(wait_interval_and_repeat_are_kept)
 {
     struct agent *a = settle(_i, 1);
     a->facts.times.is_interval_set = true;
@@ -341,9 +356,10 @@ START_TEST(wait_interval_and_repeat_are_kept)
     run_for(DAY);
     expect(world.messages == 4, "alert-repeat = 0");
 }
-END_TEST
 
 // --- Blindness and graces ------------------------------------------------------------------------
+
+CASE("AL7: alarm");
 
 static struct agent *settle_members(int seed, int count)
 {
@@ -371,7 +387,7 @@ static unsigned lose_broker(int seconds)
     return senders;
 }
 
-START_TEST(blindness_is_an_alarm)
+TEST(blindness_is_an_alarm, .loops = 4)
 {
     settle(_i, 2);
     expect(lose_broker(2 * WAIT - 1) == 0, "a short outage is no message");
@@ -384,9 +400,10 @@ START_TEST(blindness_is_an_alarm)
     expect(!world.last.is_blind && is_true(), "an ordinary message follows");
     expect(lose_broker(QUIET) == 3, "the next outage is told too");
 }
-END_TEST
 
-START_TEST(first_two_members_and_last_sender_tell_of_blindness)
+CASE("AL7: members");
+
+TEST(first_two_members_and_last_sender_tell_of_blindness, .loops = 8)
 {
     const unsigned last = 1U << (settle_members(_i, 5) - world.agents);
     FOR_AGENTS (a) {
@@ -395,18 +412,20 @@ START_TEST(first_two_members_and_last_sender_tell_of_blindness)
     }
     expect(lose_broker(QUIET) == (3 | last), "a restart has not changed the senders");
 }
-END_TEST
 
-START_TEST(members_leave_blindness_to_an_agent_with_stations)
+CASE("AL7: stations");
+
+TEST(members_leave_blindness_to_an_agent_with_stations)
 {
     open_world((uint64_t)_i, 3);
     world.agents[0].has_stations = world.agents[1].has_stations = false;
     run_for(QUIET);
     expect(lose_broker(QUIET) == 1 << 2, "the agent with stations is the only sender");
 }
-END_TEST
 
-START_TEST(broker_in_a_crash_loop_is_told)
+CASE("AL7: crash loop");
+
+TEST(broker_in_a_crash_loop_is_told)
 {
     settle(_i, 1);
     for (int i = 0; i < 20; i++) {
@@ -415,9 +434,10 @@ START_TEST(broker_in_a_crash_loop_is_told)
     }
     expect(world.messages == 2 && world.last.is_blind, "short times of hearing do not count");
 }
-END_TEST
 
-START_TEST(muted_agent_omits_only_its_blindness)
+CASE("AL7: muted");
+
+TEST(muted_agent_omits_only_its_blindness)
 {
     settle(_i, 1);
     world.muted = 1;
@@ -426,9 +446,10 @@ START_TEST(muted_agent_omits_only_its_blindness)
     run_for(QUIET);
     expect(world.last.names == STATION, "it sends the other messages");
 }
-END_TEST
 
-START_TEST(dead_name_in_its_grace_is_not_there)
+CASE("AL13: dead");
+
+TEST(dead_name_in_its_grace_is_not_there, .loops = 4)
 {
     settle(_i, 2);
     world.grace = GRACE;
@@ -440,9 +461,10 @@ START_TEST(dead_name_in_its_grace_is_not_there)
     run_for(QUIET);
     expect(world.messages == before + 1 && world.last.names == STATION, "only the alarm follows");
 }
-END_TEST
 
-START_TEST(message_about_unheard_names_is_followed_once)
+CASE("AL13: living");
+
+TEST(message_about_unheard_names_is_followed_once, .loops = 4)
 {
     struct agent *a = settle(_i, 1);
     world.grace = GRACE;
@@ -458,9 +480,10 @@ START_TEST(message_about_unheard_names_is_followed_once)
     run_for(DAY);
     expect(world.messages == 4 && !world.last.is_provisional, "one message follows");
 }
-END_TEST
 
 // --- News ----------------------------------------------------------------------------------------
+
+CASE("AL8: gathering");
 
 static void be_away(unsigned names, int seconds, int then)
 {
@@ -480,7 +503,7 @@ static int lose_one_by_one(int count, int pause)
     return world.now - pause + 1;
 }
 
-START_TEST(leaves_gather_into_one_alarm)
+TEST(leaves_gather_into_one_alarm)
 {
     settle(_i, 2);
     const int last = lose_one_by_one(5, WAIT - 5);
@@ -491,9 +514,10 @@ START_TEST(leaves_gather_into_one_alarm)
     lose_one_by_one(STATION_COUNT, WAIT - 5);
     expect(world.messages == 2 && world.last.time == first + GATHER, "the wait has an end");
 }
-END_TEST
 
-START_TEST(alarms_spend_a_budget)
+CASE("AL6: budget");
+
+TEST(alarms_spend_a_budget, .loops = 4)
 {
     settle(_i, 2);
     const int first = world.now + 1 + WAIT;
@@ -507,9 +531,10 @@ START_TEST(alarms_spend_a_budget)
     expect(world.messages == 13 && world.last.time == first + 7 * INTERVAL,
            "good news leaves half of the budget");
 }
-END_TEST
 
-START_TEST(good_news_waits)
+CASE("AL6: good news");
+
+TEST(good_news_waits)
 {
     settle(_i, 1);
     be_away(STATION, 2 * WAIT, QUIET);
@@ -527,9 +552,13 @@ START_TEST(good_news_waits)
     run_for(2);
     expect(world.messages == 6, "and no longer");
 }
-END_TEST
 
-START_TEST(good_news_outlasts_a_chain_of_short_absences)
+CASE("AL9: good news");
+TEST_AGAIN(good_news_waits);
+
+CASE("AL6: chain");
+
+TEST(good_news_outlasts_a_chain_of_short_absences)
 {
     settle(_i, 1);
     be_away(STATION, QUIET, 0);
@@ -539,9 +568,10 @@ START_TEST(good_news_outlasts_a_chain_of_short_absences)
     }
     expect(world.messages > 2 && world.log[2].back == STATION, "the return is told meanwhile");
 }
-END_TEST
 
-START_TEST(past_absence_is_told)
+CASE("AL9: was away");
+
+TEST(past_absence_is_told)
 {
     struct agent *a = settle(_i, 1);
     a->facts.times.is_interval_set = true;
@@ -555,9 +585,13 @@ START_TEST(past_absence_is_told)
     expect(world.messages == 3 && world.last.back == STATION, "one further message");
     expect(world.last.was_away == STATION << 1, "it has what outlasted the wait, and is untold");
 }
-END_TEST
 
-START_TEST(orderly_stops_are_no_past_news)
+CASE("AL12: restart");
+TEST_AGAIN(past_absence_is_told, .first = 1, .loops = 2);
+
+CASE("AL9: orderly");
+
+TEST(orderly_stops_are_no_past_news)
 {
     struct agent *holder = settle(_i, 2), *other = other_than(holder);
     holder->facts.times.is_interval_set = other->facts.times.is_interval_set = true;
@@ -571,7 +605,8 @@ START_TEST(orderly_stops_are_no_past_news)
     run_for(QUIET);
     expect(world.messages == 2, "neither \"was away\" nor \"keeps leaving\"");
 }
-END_TEST
+
+CASE("AL10: once");
 
 static void flap(int times)
 {
@@ -580,7 +615,7 @@ static void flap(int times)
     }
 }
 
-START_TEST(name_that_keeps_leaving_is_told_once)
+TEST(name_that_keeps_leaving_is_told_once)
 {
     settle(_i, 2);
     flap(4);
@@ -599,9 +634,10 @@ START_TEST(name_that_keeps_leaving_is_told_once)
     be_away(STATION, 2 * WAIT, 0);
     expect(world.messages == before + 3, "its next leave is an alarm");
 }
-END_TEST
 
-START_TEST(name_that_was_told_and_stays_away_is_an_alarm)
+CASE("AL10: told");
+
+TEST(name_that_was_told_and_stays_away_is_an_alarm)
 {
     settle(_i, 1);
     flap(5);
@@ -612,9 +648,10 @@ START_TEST(name_that_was_told_and_stays_away_is_an_alarm)
     run_for(QUIET);
     expect(world.messages == before + 1 && world.last.keeps_leaving == STATION, "one more message");
 }
-END_TEST
 
-START_TEST(name_that_keeps_leaving_is_repeated)
+CASE("AL10: repeat");
+
+TEST(name_that_keeps_leaving_is_repeated)
 {
     settle(_i, 2);
     FOR_AGENTS (a) {
@@ -632,7 +669,8 @@ START_TEST(name_that_keeps_leaving_is_repeated)
     run_for(3 * HOUR);
     expect(world.messages == calm, "the repeats end when it has calmed");
 }
-END_TEST
+
+CASE("AL9: pending");
 
 // The name connects, and is gone before its leave is due.
 static void wake_briefly(unsigned name)
@@ -643,7 +681,7 @@ static void wake_briefly(unsigned name)
     run_for(WAIT);
 }
 
-START_TEST(name_is_not_back_while_its_leave_is_pending)
+TEST(name_is_not_back_while_its_leave_is_pending, .loops = 2)
 {
     settle(_i, 2);
     world.dead = STATION;
@@ -666,9 +704,10 @@ START_TEST(name_is_not_back_while_its_leave_is_pending)
     expect(world.messages == 4 && is_true(), "the outcome is told");
     expect(world.last.back == (_i == 0 ? 0 : STATION), "a return is told as such");
 }
-END_TEST
 
-START_TEST(return_under_a_mute_is_told)
+CASE("AL11: return");
+
+TEST(return_under_a_mute_is_told, .loops = 3)
 {
     struct agent *holder = settle(_i, 2);
     world.dead = STATION;
@@ -687,9 +726,10 @@ START_TEST(return_under_a_mute_is_told)
     run_for(DAY);
     expect(world.messages == before + 1 && world.last.back == STATION, "it is back, once");
 }
-END_TEST
 
-START_TEST(forgotten_name_is_news)
+CASE("AL9: forgotten");
+
+TEST(forgotten_name_is_news)
 {
     settle(_i, 2);
     world.dead = STATION;
@@ -698,9 +738,10 @@ START_TEST(forgotten_name_is_news)
     run_for(1);
     expect(world.messages == 3 && world.last.names == 0 && world.last.back == 0, "at once");
 }
-END_TEST
 
-START_TEST(muted_name_is_no_news)
+CASE("AL11: mutes");
+
+TEST(muted_name_is_no_news)
 {
     settle(_i, 2);
     world.dead = STATION;
@@ -715,65 +756,4 @@ START_TEST(muted_name_is_no_news)
     world.endless_mute = world.now;
     run_for(2 * WEEK + HOUR);
     expect(world.messages == 5 && world.last.names_mutes, "one without an end is named weekly");
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_set_timeout(tests, 0);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("alerts");
-    tcase_add_test(add_case(suite, "AL1: doubt"), crash_during_an_attempt_is_mended);
-    tcase_add_loop_test(add_case(suite, "AL2: failure"), holder_that_fails_is_replaced, 0, 4);
-    tcase_add_test(add_case(suite, "AL2: missed"),
-                   missed_message_is_corrected_for_an_agent_that_fails);
-    tcase_add_loop_test(add_case(suite, "AL2: link"), holder_that_was_cut_off_asks_first, 0, 4);
-    tcase_add_loop_test(add_case(suite, "AL3: worlds"), last_message_becomes_true, 0, KINDS);
-    tcase_add_loop_test(add_case(suite, "AL3: later"), restarted_agent_tells_of_its_delivery, 0, 4);
-    tcase_add_test(add_case(suite, "AL4: past"), agent_that_knows_of_a_past_absence_takes_the_post);
-    tcase_add_loop_test(add_case(suite, "AL4: more"), agent_that_knows_more_takes_the_post, 0, 4);
-    tcase_add_loop_test(add_case(suite, "AL5: stations"), agent_without_stations_gives_way, 0, 4);
-    tcase_add_loop_test(add_case(suite, "AL5: six members"),
-                        plain_members_report_the_only_agent_with_stations, 0, 20);
-    tcase_add_loop_test(add_case(suite, "AL5: failing"),
-                        plain_member_sends_only_alarms_for_an_agent_that_fails, 0, 4);
-    tcase_add_test(add_case(suite, "AL5: catching up"), agent_that_is_catching_up_is_silent);
-    tcase_add_test(add_case(suite, "AL6: times"), wait_interval_and_repeat_are_kept);
-    tcase_add_loop_test(add_case(suite, "AL6: budget"), alarms_spend_a_budget, 0, 4);
-    tcase_add_test(add_case(suite, "AL6: chain"), good_news_outlasts_a_chain_of_short_absences);
-    tcase_add_test(add_case(suite, "AL6: good news"), good_news_waits);
-    tcase_add_loop_test(add_case(suite, "AL7: alarm"), blindness_is_an_alarm, 0, 4);
-    tcase_add_loop_test(add_case(suite, "AL7: members"),
-                        first_two_members_and_last_sender_tell_of_blindness, 0, 8);
-    tcase_add_test(add_case(suite, "AL7: stations"),
-                   members_leave_blindness_to_an_agent_with_stations);
-    tcase_add_test(add_case(suite, "AL7: crash loop"), broker_in_a_crash_loop_is_told);
-    tcase_add_test(add_case(suite, "AL7: muted"), muted_agent_omits_only_its_blindness);
-    tcase_add_test(add_case(suite, "AL8: gathering"), leaves_gather_into_one_alarm);
-    tcase_add_test(add_case(suite, "AL9: good news"), good_news_waits);
-    tcase_add_loop_test(add_case(suite, "AL9: was away"), past_absence_is_told, 0, 1);
-    tcase_add_loop_test(add_case(suite, "AL9: pending"),
-                        name_is_not_back_while_its_leave_is_pending, 0, 2);
-    tcase_add_test(add_case(suite, "AL9: orderly"), orderly_stops_are_no_past_news);
-    tcase_add_test(add_case(suite, "AL9: forgotten"), forgotten_name_is_news);
-    tcase_add_test(add_case(suite, "AL10: once"), name_that_keeps_leaving_is_told_once);
-    tcase_add_test(add_case(suite, "AL10: told"), name_that_was_told_and_stays_away_is_an_alarm);
-    tcase_add_test(add_case(suite, "AL10: repeat"), name_that_keeps_leaving_is_repeated);
-    tcase_add_loop_test(add_case(suite, "AL11: return"), return_under_a_mute_is_told, 0, 3);
-    tcase_add_test(add_case(suite, "AL11: mutes"), muted_name_is_no_news);
-    tcase_add_loop_test(add_case(suite, "AL12: restart"), past_absence_is_told, 1, 3);
-    tcase_add_loop_test(add_case(suite, "AL13: dead"), dead_name_in_its_grace_is_not_there, 0, 4);
-    tcase_add_loop_test(add_case(suite, "AL13: living"),
-                        message_about_unheard_names_is_followed_once, 0, 4);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Links fail for seconds at a time, and members differ in their keepalive (rules H4 and H6). SEEDS
 // sets the number of worlds of each kind, and FULL adds groups of 50. TRACE prints all effects.
-#include <check.h>
 
+#include "harness/test.h"
 #include "lib/recorder/trace_text.h"
 #include "sim/world/world.h"
 
@@ -263,14 +263,16 @@ static void black_out_members(void)
     }
 }
 
-START_TEST(living_member_is_listed_within_two_cycles_of_a_blackout)
+FIXTURE(.tear_down = close_group, .timeout_s = TEST_NO_TIMEOUT);
+CASE("H4, H6: bursts and unequal members");
+
+TEST(living_member_is_listed_within_two_cycles_of_a_blackout, .loops = TRANSPORTS * PROFILES)
 {
     in_groups(_i, black_out_members);
 }
-END_TEST
 
 // A roll call aligns the members' messages, so one short blackout hides them all.
-START_TEST(blackout_at_the_end_of_ask_after_hides_no_member_for_long)
+TEST(blackout_at_the_end_of_ask_after_hides_no_member_for_long, .first = 1, .loops = 4)
 {
     open_group(UDP, &profiles[3], 10, _i);
     world_stop(world, 9);
@@ -280,7 +282,6 @@ START_TEST(blackout_at_the_end_of_ask_after_hides_no_member_for_long)
     black_out(0, 10 * NS_PER_S);
     ck_assert_int_gt(group.leaves, 0);
 }
-END_TEST
 
 static void stall_members(void)
 {
@@ -299,11 +300,11 @@ static void stall_members(void)
     }
 }
 
-START_TEST(stall_within_the_members_keepalive_causes_no_leave)
+TEST(stall_within_the_members_keepalive_causes_no_leave, .first = BROKER * PROFILES,
+     .loops = (TRANSPORTS - BROKER) * PROFILES)
 {
     in_groups(_i, stall_members);
 }
-END_TEST
 
 // --- Dead members --------------------------------------------------------------------------------
 
@@ -336,13 +337,12 @@ static void lose_member(void)
     }
 }
 
-START_TEST(dead_member_leaves_within_the_manuals_time)
+TEST(dead_member_leaves_within_the_manuals_time, .loops = TRANSPORTS * PROFILES)
 {
     in_groups(_i, lose_member);
 }
-END_TEST
 
-START_TEST(member_that_dies_as_it_starts_leaves_within_the_manuals_time)
+TEST(member_that_dies_as_it_starts_leaves_within_the_manuals_time, .loops = 8)
 {
     open_group(UDP, &profiles[2 + _i % 2], 20, _i);
     world_stop(world, 19);
@@ -355,9 +355,8 @@ START_TEST(member_that_dies_as_it_starts_leaves_within_the_manuals_time)
     pass_ns(leave_limit_ns());
     expect_true_lists("after a death at the start");
 }
-END_TEST
 
-START_TEST(search_for_a_dead_member_ends)
+TEST(search_for_a_dead_member_ends, .first = 1, .loops = 3)
 {
     open_group(UDP, &profiles[3], 20, _i);
     world_kill(world, 19);
@@ -367,28 +366,4 @@ START_TEST(search_for_a_dead_member_ends)
     group.questions = 0;
     pass_ns(3600 * NS_PER_S);
     ck_assert_int_eq(group.questions, 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("bursts");
-    TCase *tests = tcase_create("H4, H6: bursts and unequal members");
-    tcase_set_timeout(tests, 0);
-    tcase_add_checked_fixture(tests, NULL, close_group);
-    tcase_add_loop_test(tests, living_member_is_listed_within_two_cycles_of_a_blackout, 0,
-                        TRANSPORTS * PROFILES);
-    tcase_add_loop_test(tests, blackout_at_the_end_of_ask_after_hides_no_member_for_long, 1, 5);
-    tcase_add_loop_test(tests, stall_within_the_members_keepalive_causes_no_leave,
-                        BROKER * PROFILES, TRANSPORTS * PROFILES);
-    tcase_add_loop_test(tests, dead_member_leaves_within_the_manuals_time, 0,
-                        TRANSPORTS * PROFILES);
-    tcase_add_loop_test(tests, member_that_dies_as_it_starts_leaves_within_the_manuals_time, 0, 8);
-    tcase_add_loop_test(tests, search_for_a_dead_member_ends, 1, 4);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    const int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

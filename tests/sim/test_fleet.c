@@ -2,10 +2,10 @@
 // Random worlds of stations and the agents that keep them (doc/protocol/presence.md, "Stations"),
 // judged by a subscriber that drops repeated identifiers. SEEDS sets the number of worlds of each
 // kind (200), and FIRST the first seed. TRACE prints the faults and the events.
-#include <check.h>
 
 #include "base/util/hash.h"
 #include "base/util/time_units.h"
+#include "harness/test.h"
 #include "presence/stations/station_publisher.h"
 
 #include <inttypes.h>
@@ -534,14 +534,24 @@ static uint64_t setting(const char *name, uint64_t otherwise)
     return text != NULL ? MAX(strtoull(text, NULL, 10), 1) : otherwise;
 }
 
-START_TEST(the_topic_is_true)
+FIXTURE(.timeout_s = TEST_NO_TIMEOUT);
+CASE("R: steady agents");
+
+TEST(the_topic_is_true, .first = STEADY)
 {
     uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 200);
     for (uint64_t seed = first; seed < first + seeds; seed++) {
         play((enum kind)_i, seed);
     }
 }
-END_TEST
+
+CASE("R: stored");
+TEST_AGAIN(the_topic_is_true, .first = STORED);
+
+CASE("R: volatile");
+TEST_AGAIN(the_topic_is_true, .first = VOLATILE);
+
+CASE("R4: stored event");
 
 static void run_until_event(int name, bool is_join)
 {
@@ -554,7 +564,7 @@ static void run_until_event(int name, bool is_join)
 
 // Rule R4. An agent crashes with an unsent leave. It returns alone after the station's next join,
 // publishes that leave, and is cut off before it can correct it.
-START_TEST(stored_event_is_corrected_after_its_agent_was_alone)
+TEST(stored_event_is_corrected_after_its_agent_was_alone)
 {
     struct agent *stale = &agents[0], *other = &agents[1];
     uint64_t seed = 0;
@@ -579,30 +589,4 @@ START_TEST(stored_event_is_corrected_after_its_agent_was_alone)
     repair_agent(stale);
     run_for(SETTLE_NS);
     check_true();
-}
-END_TEST
-
-static void add_case(Suite *suite, const char *name, enum kind kind)
-{
-    TCase *worlds = tcase_create(name);
-    tcase_set_timeout(worlds, 0);
-    tcase_add_loop_test(worlds, the_topic_is_true, (int)kind, (int)kind + 1);
-    suite_add_tcase(suite, worlds);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("fleet");
-    add_case(suite, "R: steady agents", STEADY);
-    add_case(suite, "R: stored", STORED);
-    add_case(suite, "R: volatile", VOLATILE);
-    TCase *scripted = tcase_create("R4: stored event");
-    tcase_set_timeout(scripted, 0);
-    tcase_add_test(scripted, stored_event_is_corrected_after_its_agent_was_alone);
-    suite_add_tcase(suite, scripted);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

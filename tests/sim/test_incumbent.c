@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 // One member is cut off, frozen or restarted, and returns. The leader of the others keeps its role
 // (invariant I24), whoever that member is and however long it was away.
-#include <check.h>
 
+#include "harness/test.h"
 #include "sim/world/world.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum { NODES_MAX = 4 };
 enum fault { FAULT_CUT, FAULT_FREEZE, FAULT_RESTART_CUT_OFF, FAULTS };
@@ -116,9 +115,12 @@ static void expect_leader_to_stay(enum fault fault, int node, int64_t away_ms)
     ck_assert_int_eq(leader_besides(leader_besides(-1)), -1);
 }
 
+FIXTURE(.timeout_s = TEST_NO_TIMEOUT);
+CASE("a healthy leader");
+
 // The faults follow each other in one world, so each candidate returns as leader, as deputy and as
 // a former backer.
-START_TEST(leader_stays_when_one_member_returns)
+TEST(leader_stays_when_one_member_returns, .loops = GROUPS * FAULTS)
 {
     const struct group *group = &groups[_i / FAULTS];
     open_group(group, (uint64_t)_i + 1);
@@ -130,9 +132,8 @@ START_TEST(leader_stays_when_one_member_returns)
     }
     world_free(world);
 }
-END_TEST
 
-START_TEST(leader_stays_after_its_backer_has_left)
+TEST(leader_stays_after_its_backer_has_left, .loops = 6)
 {
     open_group(&groups[1], 1);
     int leader = leader_besides(-1);
@@ -142,10 +143,9 @@ START_TEST(leader_stays_after_its_backer_has_left)
     ck_assert_int_eq(leader_besides(-1), leader);
     world_free(world);
 }
-END_TEST
 
 // Nothing shows which of two members was cut off, or which of two pairs.
-START_TEST(newer_leader_stays_at_equal_support)
+TEST(newer_leader_stays_at_equal_support, .loops = 2)
 {
     open_group(&(struct group){2 + 2 * _i, 0, 3, false}, 1);
     int leader = leader_besides(-1), count = world_count(world);
@@ -163,10 +163,9 @@ START_TEST(newer_leader_stays_at_equal_support)
     ck_assert_int_eq(leader_besides(successor), -1);
     world_free(world);
 }
-END_TEST
 
 // A firmware node never confirms.
-START_TEST(backing_costs_no_idle_traffic)
+TEST(backing_costs_no_idle_traffic, .loops = 2)
 {
     open_world(1, 3);
     for (int i = 0; i < 3; i++) {
@@ -184,22 +183,4 @@ START_TEST(backing_costs_no_idle_traffic)
     ck_assert_int_le(heartbeats, 101);
     ck_assert_int_eq(marked_heartbeats, 0);
     world_free(world);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("incumbent");
-    TCase *tests = tcase_create("a healthy leader");
-    tcase_set_timeout(tests, 0);
-    tcase_add_loop_test(tests, leader_stays_when_one_member_returns, 0, GROUPS * FAULTS);
-    tcase_add_loop_test(tests, leader_stays_after_its_backer_has_left, 0, 6);
-    tcase_add_loop_test(tests, newer_leader_stays_at_equal_support, 0, 2);
-    tcase_add_loop_test(tests, backing_costs_no_idle_traffic, 0, 2);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

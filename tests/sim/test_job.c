@@ -2,8 +2,8 @@
 // A job that follows the steady role, in virtual time and with the default parameters. Each seed
 // draws the latencies, the transport, the job's time to stop and the moment of a fault. The fleet
 // runs the job, and both referees check it: that of the job and that of the lease.
-#include <check.h>
 
+#include "harness/test.h"
 #include "sim/job/episode.h"
 #include "sim/job/lease_election.h"
 #include "sim/referee/referee.h"
@@ -143,16 +143,25 @@ static void suffer(enum fault fault, int host, int64_t span_ns)
     pass(span_ns);
 }
 
-START_TEST(job_outlasts_a_stall_of_two_seconds)
+// A campaign asks for more seeds in the environment.
+static int seeds(void)
+{
+    const char *wanted = getenv("SEEDS");
+    return wanted != NULL ? (int)strtol(wanted, NULL, 10) : SEEDS;
+}
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 120);
+CASE("faults");
+
+TEST(job_outlasts_a_stall_of_two_seconds, .loops = seeds())
 {
     serve(_i, 2, _i % 2);
     suffer(FAULT_STALL, 0, 2 * S);
     expect(0, 0);
 }
-END_TEST
 
 // Each blackout may swallow the same member's list, because a turn lasts 8.5 s too.
-START_TEST(job_outlasts_a_blackout_in_every_turn)
+TEST(job_outlasts_a_blackout_in_every_turn, .loops = seeds())
 {
     serve(_i, 2, false);
     for (int turn = 0; turn < 10; turn++) {
@@ -161,17 +170,15 @@ START_TEST(job_outlasts_a_blackout_in_every_turn)
     }
     expect(0, 0);
 }
-END_TEST
 
-START_TEST(job_outlasts_a_blackout_of_two_seconds)
+TEST(job_outlasts_a_blackout_of_two_seconds, .loops = seeds())
 {
     serve(_i, 2, false);
     suffer(FAULT_CUT, 0, 2 * S);
     expect(0, 0);
 }
-END_TEST
 
-START_TEST(job_outlasts_a_stall_after_the_deputy_has_died)
+TEST(job_outlasts_a_stall_after_the_deputy_has_died, .loops = seeds())
 {
     serve(_i, 2 + _i % 2, false);
     fleet_inject(fleet, FAULT_KILL_AGENT, 1, FOR_GOOD);
@@ -179,9 +186,8 @@ START_TEST(job_outlasts_a_stall_after_the_deputy_has_died)
     suffer(FAULT_STALL, 0, 2 * S);
     expect(0, 0);
 }
-END_TEST
 
-START_TEST(graceful_stop_is_prompt_however_recently_the_deputy_died)
+TEST(graceful_stop_is_prompt_however_recently_the_deputy_died, .loops = seeds())
 {
     serve(_i, 3, false);
     fleet_inject(fleet, FAULT_KILL_AGENT, 1, FOR_GOOD);
@@ -189,19 +195,17 @@ START_TEST(graceful_stop_is_prompt_however_recently_the_deputy_died)
     fleet_inject(fleet, FAULT_DISABLE, 0, FOR_GOOD);
     expect(1, PROMPT_NS);
 }
-END_TEST
 
-START_TEST(hand_over_to_a_dead_host_stops_nothing)
+TEST(hand_over_to_a_dead_host_stops_nothing, .loops = seeds())
 {
     serve(_i, 3, false);
     fleet_inject(fleet, FAULT_KILL_AGENT, 2, FOR_GOOD);
     fleet_hand_over(fleet, 0, 2);
     expect(0, 0);
 }
-END_TEST
 
 // The request comes when the runner there has reconnected, because the agent refuses it before.
-START_TEST(hand_over_to_a_restarted_host_leaves_no_pause)
+TEST(hand_over_to_a_restarted_host_leaves_no_pause, .loops = seeds())
 {
     serve(_i, 2, _i % 2);
     suffer(_i % 8 < 4 ? FAULT_STOP_AGENT : FAULT_KILL_AGENT, 1, 50 * MS);
@@ -210,10 +214,9 @@ START_TEST(hand_over_to_a_restarted_host_leaves_no_pause)
     expect(1, 100 * MS);
     ck_assert_int_eq(fleet_job_host(fleet), 1);
 }
-END_TEST
 
 // The leader has forgotten the member's runner, and the paused member has not noticed that.
-START_TEST(hand_over_reaches_a_member_that_was_dropped)
+TEST(hand_over_reaches_a_member_that_was_dropped, .loops = seeds())
 {
     serve(_i, 2, false);
     suffer(FAULT_PAUSE, 1, 12 * S + draw_ns(10 * S));
@@ -222,9 +225,8 @@ START_TEST(hand_over_reaches_a_member_that_was_dropped)
     expect(1, 100 * MS);
     ck_assert_int_eq(fleet_job_host(fleet), 1);
 }
-END_TEST
 
-START_TEST(hand_over_without_a_name_skips_a_deputy_without_a_runner)
+TEST(hand_over_without_a_name_skips_a_deputy_without_a_runner, .loops = seeds())
 {
     serve(_i, 3, _i % 2);
     fleet_inject(fleet, FAULT_STOP_RUNNER, 1, FOR_GOOD);
@@ -233,10 +235,9 @@ START_TEST(hand_over_without_a_name_skips_a_deputy_without_a_runner)
     expect(1, 100 * MS);
     ck_assert_int_eq(fleet_job_host(fleet), 2);
 }
-END_TEST
 
 // The standby has just restarted, so it has not confirmed when the leader's runner returns.
-START_TEST(returning_runner_cancels_the_hand_over)
+TEST(returning_runner_cancels_the_hand_over, .loops = seeds())
 {
     serve(_i, 2, _i % 2);
     suffer(FAULT_STOP_AGENT, 1, 50 * MS);
@@ -245,10 +246,9 @@ START_TEST(returning_runner_cancels_the_hand_over)
     expect(1, 3 * S);
     ck_assert_int_eq(fleet_job_host(fleet), 0);
 }
-END_TEST
 
 // On UDP the leader sees neither a leave nor a join.
-START_TEST(failed_leader_passes_over_a_standby_that_has_restarted)
+TEST(failed_leader_passes_over_a_standby_that_has_restarted, .loops = seeds())
 {
     serve(_i, 3, false);
     suffer(FAULT_KILL_AGENT, 1, 50 * MS);
@@ -257,9 +257,8 @@ START_TEST(failed_leader_passes_over_a_standby_that_has_restarted)
     expect(1, 300 * MS);
     ck_assert_int_eq(fleet_job_host(fleet), 2);
 }
-END_TEST
 
-START_TEST(elected_host_without_a_runner_passes_over_a_dead_standby)
+TEST(elected_host_without_a_runner_passes_over_a_dead_standby, .loops = seeds())
 {
     serve(_i, 4, false);
     fleet_inject(fleet, FAULT_STOP_RUNNER, 1, FOR_GOOD);
@@ -269,9 +268,8 @@ START_TEST(elected_host_without_a_runner_passes_over_a_dead_standby)
     expect(1, SILENT_NS);
     ck_assert_int_eq(fleet_job_host(fleet), 3);
 }
-END_TEST
 
-START_TEST(rolling_restart_of_a_pair_leaves_no_pause)
+TEST(rolling_restart_of_a_pair_leaves_no_pause, .loops = seeds())
 {
     serve(_i, 2, _i % 2);
     suffer(FAULT_STOP_AGENT, 1, 50 * MS);
@@ -280,9 +278,8 @@ START_TEST(rolling_restart_of_a_pair_leaves_no_pause)
     expect(1, 300 * MS);
     ck_assert_int_eq(fleet_job_host(fleet), 1);
 }
-END_TEST
 
-START_TEST(stopping_leader_waits_for_a_standby_that_has_just_left)
+TEST(stopping_leader_waits_for_a_standby_that_has_just_left, .loops = seeds())
 {
     serve(_i, 2, _i % 2);
     fleet_inject(fleet, FAULT_STOP_AGENT, 1, 200 * MS + draw_ns(S));
@@ -291,10 +288,9 @@ START_TEST(stopping_leader_waits_for_a_standby_that_has_just_left)
     expect(1, 300 * MS);
     ck_assert_int_eq(fleet_job_host(fleet), 1);
 }
-END_TEST
 
 // The old leader dies again and again, at any moment of its turns.
-START_TEST(crash_loop_of_the_old_leader_does_not_disturb_its_successor)
+TEST(crash_loop_of_the_old_leader_does_not_disturb_its_successor, .loops = seeds())
 {
     serve(_i, 2, _i % 2);
     for (int crash = 0; crash < 12; crash++) {
@@ -303,10 +299,9 @@ START_TEST(crash_loop_of_the_old_leader_does_not_disturb_its_successor)
     }
     expect(1, SILENT_NS);
 }
-END_TEST
 
 // The standby boots behind a blocked port, or is cut off while it runs.
-START_TEST(isolated_standby_yields_to_the_incumbent)
+TEST(isolated_standby_yields_to_the_incumbent, .loops = seeds())
 {
     bool reboots = _i % 3 != 0;
     int64_t span_ns = 15 * S + draw_ns(30 * S);
@@ -322,9 +317,8 @@ START_TEST(isolated_standby_yields_to_the_incumbent)
     expect(1, 0);
     ck_assert_int_eq(fleet_job_host(fleet), 0);
 }
-END_TEST
 
-START_TEST(isolated_leader_yields_to_the_successor_of_the_majority)
+TEST(isolated_leader_yields_to_the_successor_of_the_majority, .loops = seeds())
 {
     serve(_i, 3, false);
     suffer(FAULT_CUT, 0, 3500 * MS + draw_ns(12 * S));
@@ -332,10 +326,9 @@ START_TEST(isolated_leader_yields_to_the_successor_of_the_majority)
     expect(1, 0);
     ck_assert_int_eq(fleet_job_host(fleet), 1);
 }
-END_TEST
 
 // The fault ends the job, but seldom the lease. The runner is suspended before the next renewal.
-START_TEST(runner_that_is_suspended_between_two_starts_is_given_up)
+TEST(runner_that_is_suspended_between_two_starts_is_given_up, .loops = seeds())
 {
     serve(_i, 2, false);
     fleet_inject(fleet, _i % 2 ? FAULT_PAUSE : FAULT_STALL, 0, 2700 * MS);
@@ -344,18 +337,16 @@ START_TEST(runner_that_is_suspended_between_two_starts_is_given_up)
     pass(20 * S);
     ck_assert_int_eq(fleet_job_host(fleet), 1);
 }
-END_TEST
 
-START_TEST(frozen_runner_and_job_lose_the_role)
+TEST(frozen_runner_and_job_lose_the_role, .loops = seeds())
 {
     serve(_i, 2, _i % 2);
     fleet_inject(fleet, FAULT_FREEZE, 0, FOR_GOOD);
     expect(0, 9 * S);
     ck_assert_int_eq(fleet_job_host(fleet), 1);
 }
-END_TEST
 
-START_TEST(runner_that_freezes_while_its_job_stops_loses_its_grace_period)
+TEST(runner_that_freezes_while_its_job_stops_loses_its_grace_period, .loops = seeds())
 {
     grace_ns = FOR_GOOD;
     serve(4 * _i + 2, 2, _i % 2);
@@ -365,9 +356,8 @@ START_TEST(runner_that_freezes_while_its_job_stops_loses_its_grace_period)
     pass(10 * S);
     ck_assert_int_eq(fleet_job_host(fleet), 1);
 }
-END_TEST
 
-START_TEST(frozen_service_with_an_ocf_resource_keeps_the_role)
+TEST(frozen_service_with_an_ocf_resource_keeps_the_role, .loops = seeds())
 {
     is_declared = true;
     serve(_i, 2, _i % 2);
@@ -376,10 +366,9 @@ START_TEST(frozen_service_with_an_ocf_resource_keeps_the_role)
     ck_assert_int_eq(fleet_job_host(fleet), NO_HOST);
     ck_assert(!fleet_says_ok(fleet, 0) && !fleet_says_ok(fleet, 1));
 }
-END_TEST
 
 // The deputy is elected, and passes the role on if it can.
-START_TEST(host_that_is_not_ready_is_the_last_choice)
+TEST(host_that_is_not_ready_is_the_last_choice, .loops = seeds())
 {
     int hosts = 2 + _i / 2 % 2;
     is_declared = true;
@@ -392,9 +381,8 @@ START_TEST(host_that_is_not_ready_is_the_last_choice)
     pass(2 * SILENT_NS);
     ck_assert_int_eq(fleet_job_host(fleet), hosts - 1);
 }
-END_TEST
 
-START_TEST(optional_check_tries_a_broken_host_once_until_serve_restarts)
+TEST(optional_check_tries_a_broken_host_once_until_serve_restarts, .loops = seeds())
 {
     is_declared = true;
     serve(_i, 2, _i % 2);
@@ -406,10 +394,9 @@ START_TEST(optional_check_tries_a_broken_host_once_until_serve_restarts)
     pass(20 * S);
     ck_assert_int_eq(fleet_job_host(fleet), 1);
 }
-END_TEST
 
 // Kills, restarts, hand-overs and maintenance follow each other faster than the group settles.
-START_TEST(job_never_overlaps_under_random_faults)
+TEST(job_never_overlaps_under_random_faults, .loops = seeds())
 {
     int hosts = 2 + _i % 3;
     serve(_i, hosts, _i % 2);
@@ -426,50 +413,4 @@ START_TEST(job_never_overlaps_under_random_faults)
     pass(60 * S);
     ck_assert_int_ne(fleet_job_host(fleet), NO_HOST);
     ck_assert_int_eq(verdict()->overlap_ns, 0);
-}
-END_TEST
-
-int main(void)
-{
-    const TTest *const tests[] = {
-        job_outlasts_a_stall_of_two_seconds,
-        job_outlasts_a_blackout_of_two_seconds,
-        job_outlasts_a_blackout_in_every_turn,
-        job_outlasts_a_stall_after_the_deputy_has_died,
-        graceful_stop_is_prompt_however_recently_the_deputy_died,
-        hand_over_to_a_dead_host_stops_nothing,
-        hand_over_to_a_restarted_host_leaves_no_pause,
-        hand_over_reaches_a_member_that_was_dropped,
-        hand_over_without_a_name_skips_a_deputy_without_a_runner,
-        returning_runner_cancels_the_hand_over,
-        failed_leader_passes_over_a_standby_that_has_restarted,
-        elected_host_without_a_runner_passes_over_a_dead_standby,
-        rolling_restart_of_a_pair_leaves_no_pause,
-        stopping_leader_waits_for_a_standby_that_has_just_left,
-        crash_loop_of_the_old_leader_does_not_disturb_its_successor,
-        isolated_standby_yields_to_the_incumbent,
-        isolated_leader_yields_to_the_successor_of_the_majority,
-        runner_that_is_suspended_between_two_starts_is_given_up,
-        frozen_runner_and_job_lose_the_role,
-        runner_that_freezes_while_its_job_stops_loses_its_grace_period,
-        frozen_service_with_an_ocf_resource_keeps_the_role,
-        host_that_is_not_ready_is_the_last_choice,
-        optional_check_tries_a_broken_host_once_until_serve_restarts,
-        job_never_overlaps_under_random_faults,
-    };
-    const char *wanted = getenv("SEEDS"); // more seeds for a campaign
-    int seeds = wanted != NULL ? (int)strtol(wanted, NULL, 10) : SEEDS;
-    Suite *suite = suite_create("job");
-    TCase *faults = tcase_create("faults");
-    tcase_add_checked_fixture(faults, set_up, tear_down);
-    tcase_set_timeout(faults, 120);
-    for (size_t i = 0; i < sizeof tests / sizeof *tests; i++) {
-        tcase_add_loop_test(faults, tests[i], 0, seeds);
-    }
-    suite_add_tcase(suite, faults);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

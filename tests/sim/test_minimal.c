@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Groups under the minimal profile, alone and beside nodes that need member lists (rule S9).
 // Every node is restored from its checkpoint now and then, which exposes a missing field.
-#include <check.h>
 
 #include "core/checkpoint.h"
+#include "harness/test.h"
 #include "sim/world/world.h"
 
 #include <stdio.h>
@@ -103,9 +103,12 @@ static void close_group(void)
     world_free(world);
 }
 
+FIXTURE(.tear_down = close_group);
+CASE("S9: the minimal profile");
+
 static const int sizes[] = {1, 2, 5, 40};
 
-START_TEST(idle_group_sends_only_beacons)
+TEST(idle_group_sends_only_beacons, .loops = 4)
 {
     open_group(sizes[_i], true);
     run_turns(TURNS);
@@ -114,9 +117,8 @@ START_TEST(idle_group_sends_only_beacons)
     ck_assert_int_le(seen.all_sent, TURNS + 1);
     ck_assert_int_eq(seen.missed_lists, 0);
 }
-END_TEST
 
-START_TEST(steady_leader_adds_one_packet_a_turn)
+TEST(steady_leader_adds_one_packet_a_turn, .loops = 4)
 {
     open_group(sizes[_i], false);
     run_turns(TURNS);
@@ -124,9 +126,8 @@ START_TEST(steady_leader_adds_one_packet_a_turn)
     ck_assert_int_ge(seen.sent[MESSAGE_BEAT], TURNS - 1);
     ck_assert_int_le(seen.sent[MESSAGE_BEAT], TURNS + 1);
 }
-END_TEST
 
-START_TEST(each_change_brings_a_list)
+TEST(each_change_brings_a_list)
 {
     open_group(5, true);
     int newcomer = add(true, true);
@@ -140,9 +141,8 @@ START_TEST(each_change_brings_a_list)
     run_turns(3);
     ck_assert_uint_eq(seen.listed, 5);
 }
-END_TEST
 
-START_TEST(restart_in_a_large_group_brings_one_list)
+TEST(restart_in_a_large_group_brings_one_list)
 {
     open_with_latency(40, true, (struct latency){NS_PER_MS, NS_PER_MS, false}); // keeps the order
     for (int node = 1; node <= 10; node++) {
@@ -158,9 +158,8 @@ START_TEST(restart_in_a_large_group_brings_one_list)
     run_turns(6);
     ck_assert_uint_eq(seen.listed, 39);
 }
-END_TEST
 
-START_TEST(other_member_keeps_its_index_and_role)
+TEST(other_member_keeps_its_index_and_role, .loops = 4)
 {
     open_group(sizes[_i], true);
     int other = add(false, false);
@@ -175,29 +174,4 @@ START_TEST(other_member_keeps_its_index_and_role)
     run_turns(3);
     run_turns(TURNS);
     ck_assert_int_eq(seen.sent[MESSAGE_VIEW], 0);
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, NULL, close_group);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("minimal");
-    TCase *tcase = add_case(suite, "S9: the minimal profile");
-    tcase_add_loop_test(tcase, idle_group_sends_only_beacons, 0, 4);
-    tcase_add_loop_test(tcase, steady_leader_adds_one_packet_a_turn, 0, 4);
-    tcase_add_test(tcase, each_change_brings_a_list);
-    tcase_add_test(tcase, restart_in_a_large_group_brings_one_list);
-    tcase_add_loop_test(tcase, other_member_keeps_its_index_and_role, 0, 4);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

@@ -2,9 +2,9 @@
 // Two months of a site with members and stations (doc/protocol/presence.md): nightly restarts,
 // restored and lost files, wrong clocks, and a broker that refuses, drops, limits and persists.
 // SEEDS sets the number of worlds (150), and FIRST the first seed. TRACE prints what happens.
-#include <check.h>
 
 #include "base/util/hash.h"
+#include "harness/test.h"
 #include "months/site.h"
 
 #include <inttypes.h>
@@ -531,7 +531,10 @@ static uint64_t setting(const char *name, uint64_t otherwise)
     return text != NULL ? MAX(strtoull(text, NULL, 10), 1) : otherwise;
 }
 
-START_TEST(the_register_stays_right)
+FIXTURE(.timeout_s = TEST_NO_TIMEOUT);
+CASE("R: all invariants");
+
+TEST(the_register_stays_right)
 {
     const uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 150);
     int failures = 0;
@@ -539,24 +542,4 @@ START_TEST(the_register_stays_right)
         failures += !play(seed);
     }
     ck_assert_int_eq(failures, 0);
-}
-END_TEST
-
-static void add_case(Suite *suite, const char *name)
-{
-    TCase *worlds = tcase_create(name);
-    tcase_set_timeout(worlds, 0);
-    tcase_add_test(worlds, the_register_stays_right);
-    suite_add_tcase(suite, worlds);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("months");
-    add_case(suite, "R: all invariants");
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }
