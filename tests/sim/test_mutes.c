@@ -2,10 +2,10 @@
 // Runs presence/mutes for up to seven agents, with a gap of a second, on a channel that delays,
 // reorders and loses messages. SEEDS sets the number of random worlds, and FIRST the first seed.
 #include "base/util/time_units.h"
+#include "harness/test.h"
 #include "presence/mutes/mute_exchange.h"
 #include "sim/world/prng.h"
 
-#include <check.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -355,7 +355,10 @@ static uint64_t setting(const char *name, uint64_t otherwise)
     return text != NULL ? strtoull(text, NULL, 10) : otherwise;
 }
 
-START_TEST(last_command_holds_on_all_agents)
+FIXTURE(.tear_down = close_world, .timeout_s = TEST_NO_TIMEOUT);
+CASE("MU2: worlds");
+
+TEST(last_command_holds_on_all_agents)
 {
     const uint64_t first = setting("FIRST", 1);
     for (uint64_t seed = first; seed < first + setting("SEEDS", 200); seed++) {
@@ -372,13 +375,14 @@ START_TEST(last_command_holds_on_all_agents)
         }
     }
 }
-END_TEST
 
 // --- Single rules --------------------------------------------------------------------------------
 
+CASE("MU1: stamp");
+
 static struct agent *const a = &world.agents[0], *const b = &world.agents[1];
 
-START_TEST(unmute_wins_over_a_clock_that_is_ahead)
+TEST(unmute_wins_over_a_clock_that_is_ahead)
 {
     open_world(1, 2);
     a->clock_ms += DAY;
@@ -389,9 +393,10 @@ START_TEST(unmute_wins_over_a_clock_that_is_ahead)
     run_for(MINUTE);
     expect(muted_on(0) == 0, "the unmute holds");
 }
-END_TEST
 
-START_TEST(crossing_commands_have_one_winner)
+CASE("MU2: tie");
+
+TEST(crossing_commands_have_one_winner, .loops = 4)
 {
     open_world((uint64_t)_i, 2);
     command(a, MUTE_INPUT_MUTE, 0, 1, HOUR);
@@ -399,7 +404,8 @@ START_TEST(crossing_commands_have_one_winner)
     run_for(MINUTE);
     expect(mute_equals(mute_at(a, 0), mute_at(b, 0)), "both have the same mute");
 }
-END_TEST
+
+CASE("MU3: steps");
 
 static void expect_end_after(int64_t ms)
 {
@@ -409,7 +415,7 @@ static void expect_end_after(int64_t ms)
     expect(muted_on(0) == 0, "the mute has ended");
 }
 
-START_TEST(length_is_the_same_on_any_clock)
+TEST(length_is_the_same_on_any_clock, .loops = 2)
 {
     open_world(1, 2);
     b->clock_ms -= DAY;
@@ -419,9 +425,10 @@ START_TEST(length_is_the_same_on_any_clock)
     expect_end_after(MINUTE);
     expect(time_distance(mute_at(a, 0)->until_ms, time_of(a).ms) <= GAP, "the end is remembered");
 }
-END_TEST
 
-START_TEST(lone_agent_restarts)
+CASE("MU3: restart");
+
+TEST(lone_agent_restarts)
 {
     open_world(1, 1);
     command(a, MUTE_INPUT_MUTE, 0, 1, 3 * MINUTE);
@@ -433,9 +440,10 @@ START_TEST(lone_agent_restarts)
     start(a);
     expect_end_after(MINUTE);
 }
-END_TEST
 
-START_TEST(clock_that_has_gone_back_ends_a_timed_mute)
+CASE("MU3: back");
+
+TEST(clock_that_has_gone_back_ends_a_timed_mute)
 {
     open_world(1, 1);
     command(a, MUTE_INPUT_MUTE, 0, 1, HOUR);
@@ -446,9 +454,10 @@ START_TEST(clock_that_has_gone_back_ends_a_timed_mute)
     start(a);
     expect(!is_muted(a, 0) && is_muted(a, 1), "only the mute without an end lasts");
 }
-END_TEST
 
-START_TEST(time_server_restores_the_end)
+CASE("MU3: server");
+
+TEST(time_server_restores_the_end)
 {
     open_world(1, 1);
     command(a, MUTE_INPUT_MUTE, 0, 1, HOUR + 3 * MINUTE);
@@ -460,9 +469,10 @@ START_TEST(time_server_restores_the_end)
     a->clock_ms += HOUR;
     expect_end_after(2 * MINUTE);
 }
-END_TEST
 
-START_TEST(wrong_clock_at_a_restart_is_corrected)
+CASE("MU3: wrong");
+
+TEST(wrong_clock_at_a_restart_is_corrected, .loops = 3)
 {
     static const int64_t errors[] = {5 * MINUTE, DAY, -DAY};
     open_world(1, 2);
@@ -477,9 +487,10 @@ START_TEST(wrong_clock_at_a_restart_is_corrected)
            "the other agent has corrected the end");
     expect_end_after(8 * MINUTE);
 }
-END_TEST
 
-START_TEST(unmute_is_kept_for_a_month)
+CASE("MU4: month");
+
+TEST(unmute_is_kept_for_a_month)
 {
     open_world(1, 2);
     command(a, MUTE_INPUT_MUTE, 0, 1, 0);
@@ -498,9 +509,10 @@ START_TEST(unmute_is_kept_for_a_month)
     run_for(3 * HOUR);
     expect(world.messages <= messages + 2, "the agents fall silent");
 }
-END_TEST
 
-START_TEST(full_table_refuses_new_names)
+CASE("MU4: full");
+
+TEST(full_table_refuses_new_names)
 {
     const char *known = names[0], *more = names[8];
     open_world(1, 2);
@@ -512,9 +524,10 @@ START_TEST(full_table_refuses_new_names)
     expect(!mute_table_reserve(&a->x.table, &more, 1), "there is no room for another");
     expect(world.messages < 200, "agents that cannot agree do not flood the channel");
 }
-END_TEST
 
-START_TEST(new_agent_outbids_an_ended_mute)
+CASE("MU1: ended");
+
+TEST(new_agent_outbids_an_ended_mute)
 {
     open_world(1, 2);
     crash(b);
@@ -527,9 +540,10 @@ START_TEST(new_agent_outbids_an_ended_mute)
     run_for(MINUTE);
     expect(muted_on(0) == 2, "the new mute holds");
 }
-END_TEST
 
-START_TEST(group_without_mutes_is_silent)
+CASE("MU5: silence");
+
+TEST(group_without_mutes_is_silent)
 {
     open_world(1, AGENTS_MAX);
     expect(world.messages <= AGENTS_MAX, "each agent asks at most once");
@@ -538,9 +552,10 @@ START_TEST(group_without_mutes_is_silent)
     run_for(3 * HOUR);
     expect(world.messages == messages && a->x.table.entries == NULL, "it costs nothing");
 }
-END_TEST
 
-START_TEST(lost_command_is_repaired)
+CASE("MU5: loss");
+
+TEST(lost_command_is_repaired)
 {
     open_world(1, 2);
     world.loss = 1;
@@ -550,9 +565,10 @@ START_TEST(lost_command_is_repaired)
     run_for(3 * GAP);
     expect(a->x.table.in_force == 100, "the first question has brought the mutes");
 }
-END_TEST
 
-START_TEST(partition_heals_at_once)
+CASE("MU5: partition");
+
+TEST(partition_heals_at_once)
 {
     open_world(1, 2);
     b->side = 1;
@@ -562,9 +578,10 @@ START_TEST(partition_heals_at_once)
     run_for(4 * GAP);
     expect(b->x.table.in_force == 100, "the join has brought the mutes");
 }
-END_TEST
 
-START_TEST(observer_learns_without_asking)
+CASE("MU5: observer");
+
+TEST(observer_learns_without_asking)
 {
     open_world(1, 2);
     crash(b);
@@ -578,7 +595,8 @@ START_TEST(observer_learns_without_asking)
     run_for(GAP);
     expect(muted_on(0) == 0, "its command spreads");
 }
-END_TEST
+
+CASE("MU5: newcomer");
 
 // Returns the number of messages that it has taken.
 static int expect_all_when_sure(const struct agent *late, int count)
@@ -592,7 +610,7 @@ static int expect_all_when_sure(const struct agent *late, int count)
     return world.messages - messages;
 }
 
-START_TEST(one_agent_serves_a_newcomer)
+TEST(one_agent_serves_a_newcomer)
 {
     open_world(1, AGENTS_MAX);
     crash(a);
@@ -604,9 +622,10 @@ START_TEST(one_agent_serves_a_newcomer)
     run_for(10 * MINUTE);
     expect(world.messages <= 2 * once + 10, "no other agent repeats them");
 }
-END_TEST
 
-START_TEST(returning_agent_is_sure_with_all_mutes)
+CASE("MU6: sure");
+
+TEST(returning_agent_is_sure_with_all_mutes, .loops = 2)
 {
     const int count = _i == 0 ? NAMES_MAX : 25; // the latter fill one message
     open_world(1, 2);
@@ -618,43 +637,11 @@ START_TEST(returning_agent_is_sure_with_all_mutes)
     run_for(1);
     expect_all_when_sure(b, count);
 }
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_set_timeout(tests, 0);
-    tcase_add_checked_fixture(tests, NULL, close_world);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
 
 int main(void)
 {
-    Suite *suite = suite_create("mutes");
     for (int i = 0; i < NAMES_MAX; i++) {
         snprintf(names[i], sizeof names[i], "%0*d", i % 50 == 7 ? REGISTER_NAME_BYTES - 1 : 6, i);
     }
-    tcase_add_test(add_case(suite, "MU1: stamp"), unmute_wins_over_a_clock_that_is_ahead);
-    tcase_add_test(add_case(suite, "MU1: ended"), new_agent_outbids_an_ended_mute);
-    tcase_add_loop_test(add_case(suite, "MU2: tie"), crossing_commands_have_one_winner, 0, 4);
-    tcase_add_test(add_case(suite, "MU2: worlds"), last_command_holds_on_all_agents);
-    tcase_add_loop_test(add_case(suite, "MU3: steps"), length_is_the_same_on_any_clock, 0, 2);
-    tcase_add_test(add_case(suite, "MU3: restart"), lone_agent_restarts);
-    tcase_add_loop_test(add_case(suite, "MU3: wrong"), wrong_clock_at_a_restart_is_corrected, 0, 3);
-    tcase_add_test(add_case(suite, "MU3: back"), clock_that_has_gone_back_ends_a_timed_mute);
-    tcase_add_test(add_case(suite, "MU3: server"), time_server_restores_the_end);
-    tcase_add_test(add_case(suite, "MU4: month"), unmute_is_kept_for_a_month);
-    tcase_add_test(add_case(suite, "MU4: full"), full_table_refuses_new_names);
-    tcase_add_test(add_case(suite, "MU5: silence"), group_without_mutes_is_silent);
-    tcase_add_test(add_case(suite, "MU5: loss"), lost_command_is_repaired);
-    tcase_add_test(add_case(suite, "MU5: partition"), partition_heals_at_once);
-    tcase_add_test(add_case(suite, "MU5: observer"), observer_learns_without_asking);
-    tcase_add_test(add_case(suite, "MU5: newcomer"), one_agent_serves_a_newcomer);
-    tcase_add_loop_test(add_case(suite, "MU6: sure"), returning_agent_is_sure_with_all_mutes, 0, 2);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
+    return test_run("mutes");
 }

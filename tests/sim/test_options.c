@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The command line of actor-sim: every option is taken and checked, and what is wrong is said with
 // the option and what is allowed.
-#include <check.h>
 
 #include "campaign.h"
+#include "harness/test.h"
 #include "sim/sim_options.h"
 
 #include <getopt.h>
@@ -36,7 +36,9 @@ static void ck_read(struct sim_options *options, char text[LINE_MAX_BYTES], cons
     ck_assert_msg(read_line(options, text, line) == 0, "%s", options->error);
 }
 
-START_TEST(without_options_five_nodes_live_for_500_cycles)
+CASE("options");
+
+TEST(without_options_five_nodes_live_for_500_cycles)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
@@ -56,9 +58,8 @@ START_TEST(without_options_five_nodes_live_for_500_cycles)
     ck_assert(!options.json && !options.trace && !options.plot && !options.help);
     ck_assert(!options.version && options.scenario == NULL);
 }
-END_TEST
 
-START_TEST(the_plan_is_what_was_asked_for)
+TEST(the_plan_is_what_was_asked_for)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
@@ -88,9 +89,8 @@ START_TEST(the_plan_is_what_was_asked_for)
     ck_assert_int_eq(plan->settle_ns, 15 * NS_PER_S);
     ck_assert_int_eq(plan->drain_ns, 5 * NS_PER_S / 2);
 }
-END_TEST
 
-START_TEST(switches_are_seen)
+TEST(switches_are_seen)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
@@ -102,18 +102,16 @@ START_TEST(switches_are_seen)
     ck_assert_str_eq(options.scenario, "file");
     ck_assert_str_eq(options.html, "page");
 }
-END_TEST
 
-START_TEST(runs_are_as_many_as_asked_for)
+TEST(runs_are_as_many_as_asked_for)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_read(&options, text, "--runs 3");
     ck_assert_uint_eq(options.runs, 3);
 }
-END_TEST
 
-START_TEST(one_latency_is_the_only_one_there_is)
+TEST(one_latency_is_the_only_one_there_is)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
@@ -123,7 +121,6 @@ START_TEST(one_latency_is_the_only_one_there_is)
     ck_read(&options, text, "--gap 2");
     ck_assert_int_eq(options.plan.latency.max_ns, NS_PER_S / 10); // of the gap that was asked for
 }
-END_TEST
 
 // The ends of what is allowed.
 static const char *const good[] = {
@@ -165,13 +162,12 @@ static const char *const good[] = {
     "--runs 1000000000",
 };
 
-START_TEST(what_is_allowed_is_taken)
+TEST(what_is_allowed_is_taken, .loops = sizeof good / sizeof *good)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_read(&options, text, good[_i]);
 }
-END_TEST
 
 #define NODES "must be 1 to 10000"
 #define CYCLES "must be 1 to 10000000"
@@ -260,16 +256,15 @@ static const struct {
     {"--runs 1000000001", "--runs 1000000001: " RUNS},
 };
 
-START_TEST(what_is_wrong_is_said_with_the_option)
+TEST(what_is_wrong_is_said_with_the_option, .loops = sizeof bad / sizeof *bad)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_assert_int_eq(read_line(&options, text, bad[_i].line), -1);
     ck_assert_str_eq(options.error, bad[_i].error);
 }
-END_TEST
 
-START_TEST(a_long_argument_is_shown_in_part)
+TEST(a_long_argument_is_shown_in_part)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
@@ -277,7 +272,6 @@ START_TEST(a_long_argument_is_shown_in_part)
         read_line(&options, text, "--seed 0123456789012345678901234567890123456789012345"), -1);
     ck_assert_str_eq(options.error, "--seed 0123456789012345678901234567890123456789: " SEED);
 }
-END_TEST
 
 // --- Campaigns -----------------------------------------------------------------------------------
 
@@ -289,7 +283,7 @@ static int read_campaign(struct campaign *campaign, char text[LINE_MAX_BYTES], c
     return campaign_read(campaign, argc, argv);
 }
 
-START_TEST(a_campaign_is_what_was_asked_for)
+TEST(a_campaign_is_what_was_asked_for)
 {
     struct campaign campaign;
     char text[LINE_MAX_BYTES];
@@ -305,20 +299,18 @@ START_TEST(a_campaign_is_what_was_asked_for)
     read_campaign(&campaign, text, "--table");
     ck_assert(campaign.table);
 }
-END_TEST
 
 static const char *const bad_campaigns[] = {"--runs 0",   "--runs -1", "--first x",
                                             "--first 1x", "--only",    "--what"};
 
-START_TEST(a_campaign_of_something_else_is_refused)
+TEST(a_campaign_of_something_else_is_refused, .loops = sizeof bad_campaigns / sizeof *bad_campaigns)
 {
     struct campaign campaign;
     char text[LINE_MAX_BYTES];
     ck_assert_int_eq(read_campaign(&campaign, text, bad_campaigns[_i]), -1);
 }
-END_TEST
 
-START_TEST(a_table_has_what_was_broken)
+TEST(a_table_has_what_was_broken)
 {
     const struct row rows[] = {
         {.name = "calm", .runs = 7},
@@ -331,29 +323,4 @@ START_TEST(a_table_has_what_was_broken)
     fclose(out);
     ck_assert_str_eq(text, "| | runs | I1 | I3 | I10 |\n| --- | --- | --- | --- | --- |\n"
                            "| calm | 7 | 0 | 0 | 0 |\n| deaf | 8 | 0 | 2 | - |\n");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("options");
-    TCase *tests = tcase_create("options");
-    tcase_add_test(tests, without_options_five_nodes_live_for_500_cycles);
-    tcase_add_test(tests, the_plan_is_what_was_asked_for);
-    tcase_add_test(tests, switches_are_seen);
-    tcase_add_test(tests, runs_are_as_many_as_asked_for);
-    tcase_add_test(tests, one_latency_is_the_only_one_there_is);
-    tcase_add_loop_test(tests, what_is_allowed_is_taken, 0, sizeof good / sizeof *good);
-    tcase_add_loop_test(tests, what_is_wrong_is_said_with_the_option, 0, sizeof bad / sizeof *bad);
-    tcase_add_test(tests, a_long_argument_is_shown_in_part);
-    tcase_add_test(tests, a_campaign_is_what_was_asked_for);
-    tcase_add_loop_test(tests, a_campaign_of_something_else_is_refused, 0,
-                        sizeof bad_campaigns / sizeof *bad_campaigns);
-    tcase_add_test(tests, a_table_has_what_was_broken);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,8 +2,8 @@
 // Membership on brokers whose presence records are wrong (rule H4): one that restarts, one
 // that retains nothing for wildcards, and a bridged site that dies. SEEDS sets the number of random
 // worlds (300), and FIRST the first seed. TRACE prints the faults and all effects.
-#include <check.h>
 
+#include "harness/test.h"
 #include "lib/recorder/trace_text.h"
 #include "sim/world/world.h"
 #include "world_broker.h"
@@ -323,7 +323,10 @@ static uint64_t setting(const char *name, uint64_t otherwise)
     return number;
 }
 
-START_TEST(members_are_true_after_random_faults)
+FIXTURE(.tear_down = close_world, .timeout_s = TEST_NO_TIMEOUT);
+CASE("H4: random worlds");
+
+TEST(members_are_true_after_random_faults)
 {
     uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 300);
     for (uint64_t seed = first; seed < first + seeds; seed++) {
@@ -341,37 +344,40 @@ START_TEST(members_are_true_after_random_faults)
         close_world();
     }
 }
-END_TEST
 
 // --- Directed cases, each in all variants --------------------------------------------------------
 
+CASE("H4: directed cases");
+
 static const int sizes[] = {2, 5, 6, 9, NODES_MAX};
-enum { SIZES = sizeof sizes / sizeof *sizes };
+enum { SIZES = sizeof sizes / sizeof *sizes, ALL = SIZES * VARIANTS };
 
 static void open_variant(int index)
 {
     open_world(configure((uint64_t)index % VARIANTS), sizes[index / VARIANTS]);
 }
 
-START_TEST(idle_group_asks_nothing)
+TEST(idle_group_asks_nothing, .loops = ALL)
 {
     open_variant(_i);
     trial.questions = 0;
     run_for(3 * silence_ns());
     ck_assert_int_eq(trial.questions, 0);
 }
-END_TEST
 
-START_TEST(reconnection_moves_no_role)
+CASE("L6: a standby reconnects");
+
+TEST(reconnection_moves_no_role, .loops = ALL)
 {
     open_variant(_i);
     trial.allows_leaves = true; // so that only a move fails this test
     reconnect_standby(0);
     reconnect_standby(1);
 }
-END_TEST
 
-START_TEST(restart_and_reconnection_bring_no_roll_call)
+CASE("H4: directed cases");
+
+TEST(restart_and_reconnection_bring_no_roll_call, .loops = 2)
 {
     open_world(configure(_i == 0 ? 0 : MINIMAL), 20);
     trial.questions = 0;
@@ -384,9 +390,8 @@ START_TEST(restart_and_reconnection_bring_no_roll_call)
     }
     ck_assert_int_lt(trial.questions, trial.count / 2); // a newcomer may miss its first turn
 }
-END_TEST
 
-START_TEST(dead_site_leaves_within_the_bound)
+TEST(dead_site_leaves_within_the_bound, .loops = ALL)
 {
     open_variant(_i);
     kill_site(trial.count / 2);
@@ -395,17 +400,15 @@ START_TEST(dead_site_leaves_within_the_bound)
     interrupt(0, 0); // the old records arrive again
     expect_true_members(trial.discovery_ns, 0);
 }
-END_TEST
 
-START_TEST(one_missed_turn_reveals_a_dead_site)
+TEST(one_missed_turn_reveals_a_dead_site, .loops = VARIANTS)
 {
     open_world(configure((uint64_t)_i), NODES_MAX);
     kill_site(NODES_MAX / 2);
     expect_true_members(0, 2 * RING * PERIOD_NS + 3 * asking_ns());
 }
-END_TEST
 
-START_TEST(death_during_a_broker_restart_is_found_by_asking)
+TEST(death_during_a_broker_restart_is_found_by_asking, .loops = ALL)
 {
     open_variant(_i);
     stop_broker(false, true);
@@ -413,9 +416,8 @@ START_TEST(death_during_a_broker_restart_is_found_by_asking)
     reconnect_all(GAP_NS);
     expect_true_members(0, 3 * GAP_NS + asking_ns());
 }
-END_TEST
 
-START_TEST(disabled_member_stays_until_it_dies)
+TEST(disabled_member_stays_until_it_dies, .loops = ALL - VARIANTS)
 {
     open_variant(_i);
     world_enable(world, 1, false);
@@ -426,9 +428,8 @@ START_TEST(disabled_member_stays_until_it_dies)
     world_kill_behind_bridge(world, 1);
     expect_true_members(0, passive_ns + asking_ns());
 }
-END_TEST
 
-START_TEST(members_return_when_a_bridge_heals)
+TEST(members_return_when_a_bridge_heals, .loops = ALL)
 {
     open_variant(_i);
     trial.allows_leaves = true;
@@ -442,9 +443,8 @@ START_TEST(members_return_when_a_bridge_heals)
     }
     expect_true_members(2 * trial.discovery_ns, 0);
 }
-END_TEST
 
-START_TEST(denied_questions_expire_only_the_dead)
+TEST(denied_questions_expire_only_the_dead, .loops = 2)
 {
     struct world_config config = configure(_i == 0 ? 0 : MINIMAL);
     config.denies_questions = true;
@@ -453,38 +453,4 @@ START_TEST(denied_questions_expire_only_the_dead)
     world_kill(world, 1);
     reconnect_all(GAP_NS);
     expect_true_members(0, 2 * silence_ns() + asking_ns());
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_set_timeout(tcase, 0);
-    tcase_add_checked_fixture(tcase, NULL, close_world);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-int main(void)
-{
-    enum { ALL = SIZES * VARIANTS };
-    Suite *suite = suite_create("records");
-    TCase *tcase = add_case(suite, "H4: random worlds");
-    tcase_add_test(tcase, members_are_true_after_random_faults);
-    tcase = add_case(suite, "H4: directed cases");
-    tcase_add_loop_test(tcase, idle_group_asks_nothing, 0, ALL);
-    tcase_add_loop_test(tcase, restart_and_reconnection_bring_no_roll_call, 0, 2);
-    tcase_add_loop_test(tcase, dead_site_leaves_within_the_bound, 0, ALL);
-    tcase_add_loop_test(tcase, one_missed_turn_reveals_a_dead_site, 0, VARIANTS);
-    tcase_add_loop_test(tcase, death_during_a_broker_restart_is_found_by_asking, 0, ALL);
-    tcase_add_loop_test(tcase, disabled_member_stays_until_it_dies, 0, ALL - VARIANTS);
-    tcase_add_loop_test(tcase, members_return_when_a_bridge_heals, 0, ALL);
-    tcase_add_loop_test(tcase, denied_questions_expire_only_the_dead, 0, 2);
-    tcase = add_case(suite, "L6: a standby reconnects");
-    tcase_add_loop_test(tcase, reconnection_moves_no_role, 0, ALL);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

@@ -2,13 +2,12 @@
 // The referee can fail: for each invariant news in which it alone is broken, and their twin that is
 // the same but for that. The nodes are real, so that the referee can ask who is there; what they
 // report is made up, and no time passes in their world.
-#include <check.h>
 
+#include "harness/test.h"
 #include "sim/referee/referee.h"
 
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static struct world *w;
@@ -1356,7 +1355,10 @@ static const char *first_text(void)
     return referee_first(referee) != NULL ? referee_first(referee)->text : "nothing";
 }
 
-START_TEST(what_is_broken_is_named)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("referee");
+
+TEST(what_is_broken_is_named, .loops = PLAYS)
 {
     plays[_i].play(true);
     ck_assert_msg(referee_first(referee) != NULL, "the referee sees nothing");
@@ -1364,17 +1366,15 @@ START_TEST(what_is_broken_is_named)
                      invariant_name(plays[_i].invariant));
     ck_assert_msg(referee_violations(referee) == 1, "more than once, first: %s", first_text());
 }
-END_TEST
 
-START_TEST(the_healthy_twin_is_let_alone)
+TEST(the_healthy_twin_is_let_alone, .loops = PLAYS)
 {
     plays[_i].play(false);
     ck_assert_msg(referee_violations(referee) == 0, "%s", first_text());
     ck_assert_ptr_null(referee_first(referee));
 }
-END_TEST
 
-START_TEST(a_promise_that_is_waived_is_not_asked)
+TEST(a_promise_that_is_waived_is_not_asked)
 {
     rules.waived = 1u << INVARIANT_I1;
     i1_while_another_is_tagged(true);
@@ -1383,9 +1383,8 @@ START_TEST(a_promise_that_is_waived_is_not_asked)
     untag(0);
     ck_assert_uint_eq(referee_violations(referee), 1); // I5
 }
-END_TEST
 
-START_TEST(every_invariant_is_broken_here)
+TEST(every_invariant_is_broken_here)
 {
     bool is_broken[INVARIANTS] = {false};
     for (int i = 0; i < PLAYS; i++) {
@@ -1395,9 +1394,8 @@ START_TEST(every_invariant_is_broken_here)
         ck_assert_msg(is_broken[i], "%s is not", invariant_name((enum invariant)i));
     }
 }
-END_TEST
 
-START_TEST(the_first_violation_is_kept_with_its_time)
+TEST(the_first_violation_is_kept_with_its_time)
 {
     i1_while_another_is_tagged(true);
     int64_t at_ns = NS_PER_S + 2 * ns(10.015) + NS_PER_S;
@@ -1408,16 +1406,14 @@ START_TEST(the_first_violation_is_kept_with_its_time)
     ck_assert_uint_eq(referee_violations(referee), 2);
     ck_assert_int_eq(referee_first(referee)->at_ns, at_ns);
 }
-END_TEST
 
-START_TEST(invariants_have_names)
+TEST(invariants_have_names)
 {
     ck_assert_str_eq(invariant_name(INVARIANT_I1), "I1");
     ck_assert_str_eq(invariant_name(INVARIANT_I8), "I8");
     ck_assert_str_eq(invariant_name(INVARIANT_I11), "I11");
     ck_assert_str_eq(invariant_name(INVARIANT_I12), "I12");
 }
-END_TEST
 
 // --- Channels that are worse than the rules assume -----------------------------------------------
 
@@ -1446,7 +1442,7 @@ static const struct {
     bool breaks;
 } latencies[] = {{0.5, false}, {0.98, false}, {4, true}};
 
-START_TEST(messages_slower_than_a_gap_break_i1)
+TEST(messages_slower_than_a_gap_break_i1, .loops = sizeof latencies / sizeof *latencies)
 {
     config.latency.max_ns = ns(latencies[_i].latency * 1.5);
     rules.latency_max_ns = config.latency.max_ns;
@@ -1458,7 +1454,6 @@ START_TEST(messages_slower_than_a_gap_break_i1)
         ck_assert_msg(referee_first(referee) == NULL, "%s", first_text());
     }
 }
-END_TEST
 
 static int64_t hear_nobody(void *context, int from, int to)
 {
@@ -1483,35 +1478,11 @@ static const struct {
     {hear_nobody, true, "I8"},
 };
 
-START_TEST(nodes_that_do_not_hear_each_other_break_i1_or_i8)
+TEST(nodes_that_do_not_hear_each_other_break_i1_or_i8, .loops = sizeof channels / sizeof *channels)
 {
     config.choose_latency = channels[_i].channel;
     rules.lossy = channels[_i].lossy;
     live(2, 300);
     const struct violation *first = referee_first(referee);
     ck_assert_pstr_eq(first != NULL ? invariant_name(first->invariant) : NULL, channels[_i].name);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("referee");
-    TCase *tests = tcase_create("referee");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_loop_test(tests, what_is_broken_is_named, 0, PLAYS);
-    tcase_add_loop_test(tests, the_healthy_twin_is_let_alone, 0, PLAYS);
-    tcase_add_test(tests, a_promise_that_is_waived_is_not_asked);
-    tcase_add_test(tests, every_invariant_is_broken_here);
-    tcase_add_test(tests, the_first_violation_is_kept_with_its_time);
-    tcase_add_test(tests, invariants_have_names);
-    tcase_add_loop_test(tests, messages_slower_than_a_gap_break_i1, 0,
-                        sizeof latencies / sizeof *latencies);
-    tcase_add_loop_test(tests, nodes_that_do_not_hear_each_other_break_i1_or_i8, 0,
-                        sizeof channels / sizeof *channels);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,10 +4,10 @@
 // group with "a" and "b", whose beacons it hears.
 #include "core/checkpoint.h"
 #include "core/wire/codec.h"
+#include "harness/test.h"
 #include "lib/recorder/recorder.h"
 #include "sim/replay.h"
 
-#include <check.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -190,7 +190,10 @@ static enum replay play(const char *from, const char *to)
 
 // --- The tests -----------------------------------------------------------------------------------
 
-START_TEST(what_was_decided_is_decided_again)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("records");
+
+TEST(what_was_decided_is_decided_again)
 {
     live(9);
     ck_assert(tell());
@@ -199,9 +202,8 @@ START_TEST(what_was_decided_is_decided_again)
     ck_assert_ptr_nonnull(strstr(said, " < b ping b a\n"));
     ck_assert_ptr_nonnull(strstr(said, " tag slot="));
 }
-END_TEST
 
-START_TEST(the_last_thousand_are_always_there)
+TEST(the_last_thousand_are_always_there, .loops = 4)
 {
     static const int turns[] = {100, 300, 700, 1100};
     live(turns[_i]);
@@ -212,7 +214,6 @@ START_TEST(the_last_thousand_are_always_there)
     ck_assert_msg(play(NULL, NULL) == REPLAY_SAME, "%s", said + strlen(said) - 500);
     ck_assert_ptr_nonnull(strstr(said, " < stop\n")); // the last one
 }
-END_TEST
 
 // What differs, in the input, the chance or the decision.
 static const char *const changes[][2] = {
@@ -224,7 +225,7 @@ static const char *const changes[][2] = {
     {"\"next_ns\": ", "\"next_ns\": 1"},
 };
 
-START_TEST(a_difference_is_found)
+TEST(a_difference_is_found, .loops = COUNT(changes))
 {
     live(3);
     ck_assert(tell());
@@ -232,7 +233,6 @@ START_TEST(a_difference_is_found)
     ck_assert_ptr_nonnull(strstr(said, "DIFFERENCE at line "));
     ck_assert_ptr_nonnull(strstr(said, " < stop\n")); // the last input
 }
-END_TEST
 
 // Changes the recorded text in place; `to` is as long as `from`.
 static void overwrite(const char *from, const char *to)
@@ -251,7 +251,7 @@ static const char *const foreign[][2] = {
     {"\"did\": [", "\"did\": [\"another\", "},
 };
 
-START_TEST(a_record_of_other_rules_is_printed_in_full)
+TEST(a_record_of_other_rules_is_printed_in_full, .loops = COUNT(foreign))
 {
     live(3);
     ck_assert(tell());
@@ -270,7 +270,6 @@ START_TEST(a_record_of_other_rules_is_printed_in_full)
     text[text_len - 9] = '\0';
     ck_assert_int_eq(play(foreign[_i][0], foreign[_i][1]), REPLAY_UNREADABLE);
 }
-END_TEST
 
 // What cannot be read, and a word of the sentence.
 static const struct {
@@ -299,7 +298,7 @@ static const struct {
     {"\"did\"", "\"done\"", "\"did\" must be a list"},
 };
 
-START_TEST(what_is_forged_is_refused_in_a_sentence)
+TEST(what_is_forged_is_refused_in_a_sentence, .loops = COUNT(forged))
 {
     live(3);
     ck_assert(tell());
@@ -308,9 +307,8 @@ START_TEST(what_is_forged_is_refused_in_a_sentence)
                   "%d: %s", (int)result, said + (strlen(said) > 900 ? strlen(said) - 900 : 0));
     ck_assert_ptr_nonnull(strstr(said, "actor-sim: FILE: "));
 }
-END_TEST
 
-START_TEST(a_record_that_was_cut_is_refused)
+TEST(a_record_that_was_cut_is_refused)
 {
     live(3);
     ck_assert(tell());
@@ -319,7 +317,6 @@ START_TEST(a_record_that_was_cut_is_refused)
         ck_assert_int_eq(play(NULL, NULL), REPLAY_UNREADABLE);
     }
 }
-END_TEST
 
 static void on_abort(int signal)
 {
@@ -329,7 +326,7 @@ static void on_abort(int signal)
 
 // A state is a number after the other, and what is wrong in one is an assertion's business at last;
 // memory stays whole.
-START_TEST(a_state_with_any_byte_changed_ends_in_order)
+TEST(a_state_with_any_byte_changed_ends_in_order, .loops = 64)
 {
     live(3);
     ck_assert(tell());
@@ -343,9 +340,8 @@ START_TEST(a_state_with_any_byte_changed_ends_in_order)
         image[i] = digit;
     }
 }
-END_TEST
 
-START_TEST(of_too_many_nodes_there_is_no_record)
+TEST(of_too_many_nodes_there_is_no_record)
 {
     step((struct input){.type = INPUT_LINK_UP}, NULL);
     for (int i = 0; i < 5000; i++) {
@@ -354,26 +350,4 @@ START_TEST(of_too_many_nodes_there_is_no_record)
         hear(&(struct message){.type = MESSAGE_INIT, .node = name_of(name)});
     }
     ck_assert(!tell());
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("replay");
-    TCase *tests = tcase_create("records");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, what_was_decided_is_decided_again);
-    tcase_add_loop_test(tests, the_last_thousand_are_always_there, 0, 4);
-    tcase_add_loop_test(tests, a_difference_is_found, 0, COUNT(changes));
-    tcase_add_loop_test(tests, what_is_forged_is_refused_in_a_sentence, 0, COUNT(forged));
-    tcase_add_loop_test(tests, a_record_of_other_rules_is_printed_in_full, 0, COUNT(foreign));
-    tcase_add_test(tests, a_record_that_was_cut_is_refused);
-    tcase_add_loop_test(tests, a_state_with_any_byte_changed_ends_in_order, 0, 64);
-    tcase_add_test(tests, of_too_many_nodes_there_is_no_record);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Directed scenarios for the shard rules that random worlds seldom need, judged by the referee.
 // Hosts that start at 1 s want their shards at 4 s, and take them at 5.5 s.
-#include <check.h>
 
+#include "harness/test.h"
 #include "sim/shards/shard_fleet.h"
 
 #include <math.h>
@@ -38,9 +38,12 @@ static void judge(void)
     shard_fleet_free(fleet);
 }
 
+FIXTURE(.timeout_s = 60);
+CASE("N3: lease");
+
 // The owner's clock is slow, and it renews at the last moment with the greatest latency. The other
 // host's clock is fast, and it read the previous renewal at once.
-START_TEST(margin_covers_clock_error)
+TEST(margin_covers_clock_error)
 {
     open_fleet(2, 1, 0);
     world_set_skew(fleet->world, 0, -5000);
@@ -57,11 +60,10 @@ START_TEST(margin_covers_clock_error)
     run_to(30);
     judge();
 }
-END_TEST
 
 // Host 0 wants the shard and sleeps until its record has ended. It wakes just after host 1 has
 // taken the shard, whose messages are slow.
-START_TEST(wants_end_with_the_lease)
+TEST(wants_end_with_the_lease)
 {
     open_fleet(2, 1, 0);
     shard_fleet_start(fleet, 0, 0);
@@ -76,11 +78,12 @@ START_TEST(wants_end_with_the_lease)
     run_to(40);
     judge();
 }
-END_TEST
+
+CASE("N4: backlog");
 
 // Host 0 wakes when its want is due. Its backlog ends with the news that host 1, which was not
 // blocked by a want that it had yet to read, has listed the shard first.
-START_TEST(backlog_is_read_before_taking)
+TEST(backlog_is_read_before_taking, .loops = 8)
 {
     open_fleet(2, 1, 0);
     shard_fleet_start(fleet, 1, 0);
@@ -98,10 +101,11 @@ START_TEST(backlog_is_read_before_taking)
     run_to(30);
     judge();
 }
-END_TEST
+
+CASE("N6: stall");
 
 // The stalled host's old messages arrive after its shards have moved.
-START_TEST(stalled_connection_pauses_no_other_shard)
+TEST(stalled_connection_pauses_no_other_shard)
 {
     open_fleet(5, 64, 5 * NS_PER_S);
     for (int i = 0; i < 5; i++) {
@@ -113,9 +117,10 @@ START_TEST(stalled_connection_pauses_no_other_shard)
     run_to(40);
     judge();
 }
-END_TEST
 
-START_TEST(fifty_hosts_are_balanced_within_15_s)
+CASE("N8: size");
+
+TEST(fifty_hosts_are_balanced_within_15_s)
 {
     open_fleet(50, 256, 5 * NS_PER_S);
     for (int i = 0; i < 50; i++) {
@@ -125,7 +130,6 @@ START_TEST(fifty_hosts_are_balanced_within_15_s)
     run_to(16);
     judge();
 }
-END_TEST
 
 static uint64_t count_messages(uint32_t count)
 {
@@ -140,36 +144,7 @@ static uint64_t count_messages(uint32_t count)
     return messages;
 }
 
-START_TEST(messages_do_not_grow_with_the_count)
+TEST(messages_do_not_grow_with_the_count)
 {
     ck_assert_uint_le(count_messages(SHARDS_MAX), count_messages(64));
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_set_timeout(tests, 60);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("shard worlds");
-    TCase *tests = add_case(suite, "N3: lease");
-    tcase_add_test(tests, margin_covers_clock_error);
-    tcase_add_test(tests, wants_end_with_the_lease);
-    tests = add_case(suite, "N4: backlog");
-    tcase_add_loop_test(tests, backlog_is_read_before_taking, 0, 8);
-    tests = add_case(suite, "N6: stall");
-    tcase_add_test(tests, stalled_connection_pauses_no_other_shard);
-    tests = add_case(suite, "N8: size");
-    tcase_add_test(tests, fifty_hosts_are_balanced_within_15_s);
-    tcase_add_test(tests, messages_do_not_grow_with_the_count);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
