@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Silent members are asked before they leave, and newcomers learn of all members (rule H6). FULL
 // selects the full sizes and durations, and prints the measured times. TRACE prints all effects.
-#include <check.h>
 
 #include "core/checkpoint.h"
+#include "harness/test.h"
 #include "lib/recorder/trace_text.h"
 #include "sim/world/world.h"
 #include "world_broker.h"
@@ -278,7 +278,10 @@ static void close_world(void)
 
 // --- Dead members --------------------------------------------------------------------------------
 
-START_TEST(manual_has_the_times_of_check)
+FIXTURE(.tear_down = close_world, .timeout_s = TEST_NO_TIMEOUT);
+CASE("H6: dead members");
+
+TEST(manual_has_the_times_of_check, .loops = SETUPS * SIZES)
 {
     populate(configure((enum setup)(_i % SETUPS), 1), 1);
     const struct link_kind kind = world_link_kind(world, 0);
@@ -288,9 +291,8 @@ START_TEST(manual_has_the_times_of_check)
     ck_assert_int_eq((times.unreported_ns + NS_PER_S - 1) / NS_PER_S,
                      manual_s[_i % SETUPS][_i / SETUPS]);
 }
-END_TEST
 
-START_TEST(dead_member_leaves_within_the_manuals_time)
+TEST(dead_member_leaves_within_the_manuals_time, .loops = SETUPS * (is_full() ? SIZES : 2))
 {
     const int count = sizes[_i / SETUPS], deaths = is_full() && count < 200 ? 12 : 2;
     const int limit_s = manual_s[_i % SETUPS][_i / SETUPS];
@@ -312,9 +314,8 @@ START_TEST(dead_member_leaves_within_the_manuals_time)
                sum_s / deaths, worst_s);
     }
 }
-END_TEST
 
-START_TEST(dead_site_leaves_within_the_manuals_time)
+TEST(dead_site_leaves_within_the_manuals_time, .loops = 2)
 {
     open_world(configure(_i == 0 ? UDP_MINIMAL : BRIDGE, 1), 20);
     for (int node = 12; node < 20; node++) {
@@ -323,10 +324,9 @@ START_TEST(dead_site_leaves_within_the_manuals_time)
     await_leaves(12, 19, manual_s[trial.setup][1]);
     ck_assert_int_eq(trial.false_leaves, 0);
 }
-END_TEST
 
 // A disabled member misses no turn, so only its silence reveals its death.
-START_TEST(disabled_member_stays_until_it_dies)
+TEST(disabled_member_stays_until_it_dies, .loops = 2)
 {
     open_world(configure(_i == 0 ? UDP_MINIMAL : BRIDGE, 1), 20);
     world_enable(world, 19, false);
@@ -339,9 +339,8 @@ START_TEST(disabled_member_stays_until_it_dies)
     cut_power(19);
     await_leaves(19, 19, manual_s[trial.setup][1]);
 }
-END_TEST
 
-START_TEST(one_asker_is_enough)
+TEST(one_asker_is_enough, .loops = 2)
 {
     struct world_config config = configure(_i == 0 ? UDP_MINIMAL : BRIDGE_MINIMAL, 1);
     config.lease_ns /= 12;
@@ -353,9 +352,8 @@ START_TEST(one_asker_is_enough)
     await_leaves(11, 11, 20 + 30);
     ck_assert_int_eq(trial.false_leaves, 0);
 }
-END_TEST
 
-START_TEST(one_node_asks_for_all)
+TEST(one_node_asks_for_all, .loops = 3)
 {
     open_world(configure(UDP_MINIMAL, (uint64_t)_i), 50);
     world_enable(world, 49, false);
@@ -366,9 +364,10 @@ START_TEST(one_node_asks_for_all)
     ck_assert_int_ge(trial.questions, SILENCE_QUESTIONS);
     ck_assert_int_le(trial.questions, SILENCE_QUESTIONS + 3);
 }
-END_TEST
 
 // --- Living members ------------------------------------------------------------------------------
+
+CASE("H6: packet loss");
 
 static void expect_no_leave_under_loss(enum setup setup, int count, int hours)
 {
@@ -383,7 +382,7 @@ static void expect_no_leave_under_loss(enum setup setup, int count, int hours)
     ck_assert_int_eq(trial.false_leaves, 0);
 }
 
-START_TEST(loss_drops_no_living_member)
+TEST(loss_drops_no_living_member, .loops = 2)
 {
     if (_i == 0) {
         expect_no_leave_under_loss(UDP_MINIMAL, 20, is_full() ? 24 : 2);
@@ -391,17 +390,17 @@ START_TEST(loss_drops_no_living_member)
         expect_no_leave_under_loss(UDP_MINIMAL, is_full() ? 200 : 40, 1);
     }
 }
-END_TEST
 
-START_TEST(loss_confirms_no_leave_of_a_living_leader)
+TEST(loss_confirms_no_leave_of_a_living_leader)
 {
     expect_no_leave_under_loss(UDP, is_full() ? 20 : 8, is_full() ? 3 : 1);
     ck_assert_int_gt(trial.tentative_leaves, 0);
 }
-END_TEST
+
+CASE("H6: living members");
 
 // The node then takes itself for alone.
-START_TEST(three_lost_beacons_drop_no_member)
+TEST(three_lost_beacons_drop_no_member)
 {
     struct world_config config = configure(UDP_MINIMAL, 1);
     config.choose_latency = lose_some;
@@ -413,9 +412,8 @@ START_TEST(three_lost_beacons_drop_no_member)
     ck_assert_int_gt(trial.questions, 0);
     ck_assert_int_eq(trial.false_leaves, 0);
 }
-END_TEST
 
-START_TEST(member_that_misses_its_turns_is_asked)
+TEST(member_that_misses_its_turns_is_asked)
 {
     open_world(configure(UDP_MINIMAL, 1), 8);
     trial.muted_node = add();
@@ -426,10 +424,9 @@ START_TEST(member_that_misses_its_turns_is_asked)
     ck_assert_int_eq(count_knowing(trial.muted_node), 8);
     ck_assert_int_eq(trial.false_leaves, 0);
 }
-END_TEST
 
 // With no ask-after, a disabled member is silent until it is due to be forgotten.
-START_TEST(member_is_asked_before_it_is_forgotten)
+TEST(member_is_asked_before_it_is_forgotten)
 {
     open_with_one_asker(configure(UDP_MINIMAL, 1), 8, 604800);
     start_all();
@@ -439,9 +436,8 @@ START_TEST(member_is_asked_before_it_is_forgotten)
     cut_power(2);
     await_leaves(2, 2, 1500);
 }
-END_TEST
 
-START_TEST(idle_members_send_unasked)
+TEST(idle_members_send_unasked, .loops = 2)
 {
     open_world(configure(_i == 0 ? UDP_MINIMAL : BRIDGE, 1), 20);
     trial.questions = trial.record_questions = trial.member_heartbeats = 0;
@@ -449,9 +445,8 @@ START_TEST(idle_members_send_unasked)
     ck_assert_int_eq(trial.questions + trial.record_questions, 0);
     ck_assert_int_le(trial.member_heartbeats, 15 * 3600 / (_i == 0 ? 128 : 78));
 }
-END_TEST
 
-START_TEST(firmware_core_is_not_dropped_for_its_silence)
+TEST(firmware_core_is_not_dropped_for_its_silence)
 {
     populate(configure(UDP_MINIMAL, 1), 20);
     world_set_firmware(world, 7);
@@ -462,9 +457,8 @@ START_TEST(firmware_core_is_not_dropped_for_its_silence)
     ck_assert_int_eq(trial.false_leaves, 0);
     ck_assert_int_le(trial.questions, 100);
 }
-END_TEST
 
-START_TEST(firmware_core_inherits_no_ability_with_a_name)
+TEST(firmware_core_inherits_no_ability_with_a_name)
 {
     open_world(configure(UDP_MINIMAL, 1), 20);
     world_kill(world, 7);
@@ -473,10 +467,9 @@ START_TEST(firmware_core_inherits_no_ability_with_a_name)
     run_s(3600);
     ck_assert_int_eq(trial.false_leaves, 0);
 }
-END_TEST
 
 // Like release 0.7.0, the member does not send unasked.
-START_TEST(bridge_that_blocks_questions_costs_no_member)
+TEST(bridge_that_blocks_questions_costs_no_member)
 {
     populate(configure(BRIDGE, 1), 20);
     world_block_questions(world, 19);
@@ -486,9 +479,8 @@ START_TEST(bridge_that_blocks_questions_costs_no_member)
     ck_assert_int_gt(trial.questions, 0);
     ck_assert_int_eq(trial.false_leaves, 0);
 }
-END_TEST
 
-START_TEST(broker_that_denies_questions_keeps_no_dead_member)
+TEST(broker_that_denies_questions_keeps_no_dead_member)
 {
     struct world_config config = configure(BRIDGE, 1);
     config.denies_questions = true;
@@ -498,10 +490,9 @@ START_TEST(broker_that_denies_questions_keeps_no_dead_member)
     await_leaves(19, 19, manual_s[BRIDGE][1] + 15);
     ck_assert_int_eq(trial.false_leaves, 0);
 }
-END_TEST
 
 // The member 1 stalls for less than the broker tolerates, or the asker is cut off unawares.
-START_TEST(stalled_connection_drops_no_member)
+TEST(stalled_connection_drops_no_member, .loops = 2)
 {
     struct world_config config = configure(UNRECORDED, 1);
     config.lease_ns = 60 * NS_PER_S;
@@ -521,9 +512,8 @@ START_TEST(stalled_connection_drops_no_member)
     ck_assert_int_eq(count_known(0), 2);
     ck_assert_int_eq(trial.false_leaves, 0);
 }
-END_TEST
 
-START_TEST(response_counts_although_the_vers_of_its_process_was_lost)
+TEST(response_counts_although_the_vers_of_its_process_was_lost)
 {
     open_world(configure(UDP_MINIMAL, 1), 20);
     world_kill(world, 19);
@@ -534,11 +524,12 @@ START_TEST(response_counts_although_the_vers_of_its_process_was_lost)
     cut_power(19);
     await_leaves(19, 19, manual_s[UDP_MINIMAL][1]);
 }
-END_TEST
 
 // --- The steady leader ---------------------------------------------------------------------------
 
-START_TEST(leader_that_responds_has_only_a_tentative_leave)
+CASE("H6: the steady leader");
+
+TEST(leader_that_responds_has_only_a_tentative_leave, .loops = 2)
 {
     open_world(configure(_i == 0 ? UDP : BRIDGE, 1), 5);
     int leader = find_leader();
@@ -550,9 +541,8 @@ START_TEST(leader_that_responds_has_only_a_tentative_leave)
     ck_assert_int_eq(trial.tentative_joins, 4);
     ck_assert_int_eq(trial.false_leaves, 0);
 }
-END_TEST
 
-START_TEST(dead_leader_leaves_after_the_questions)
+TEST(dead_leader_leaves_after_the_questions, .loops = 2)
 {
     open_world(configure(_i == 0 ? UDP : BRIDGE, 1), 5);
     int leader = find_leader();
@@ -563,9 +553,8 @@ START_TEST(dead_leader_leaves_after_the_questions)
     check_checkpoint((leader + 1) % 5);
     await_leaves(leader, leader, _i == 0 ? 6 : 9);
 }
-END_TEST
 
-START_TEST(restart_confirms_the_leave_of_a_leader)
+TEST(restart_confirms_the_leave_of_a_leader)
 {
     open_world(configure(UDP, 1), 5);
     int leader = find_leader();
@@ -577,9 +566,10 @@ START_TEST(restart_confirms_the_leave_of_a_leader)
     ck_assert_int_eq(trial.tentative_joins, 0);
     ck_assert_int_eq(count_knowing(leader), 4);
 }
-END_TEST
 
 // --- Newcomers -----------------------------------------------------------------------------------
+
+CASE("H6: newcomers");
 
 static double await_all_known(int newcomer, double limit_s)
 {
@@ -591,7 +581,7 @@ static double await_all_known(int newcomer, double limit_s)
     return now_s() - begin_s;
 }
 
-START_TEST(newcomer_knows_all_within_seconds)
+TEST(newcomer_knows_all_within_seconds, .loops = SETUPS * (is_full() ? SIZES : 2))
 {
     open_world(configure((enum setup)(_i % SETUPS), 1), sizes[_i / SETUPS]);
     int newcomer = add();
@@ -606,10 +596,9 @@ START_TEST(newcomer_knows_all_within_seconds)
                sizes[_i / SETUPS], took_s);
     }
 }
-END_TEST
 
 // Like release 0.7.0, the node 19 sends no lease message as it joins.
-START_TEST(member_that_has_not_responded_is_asked_once)
+TEST(member_that_has_not_responded_is_asked_once)
 {
     open_world(configure(UDP_MINIMAL, 1), 19);
     trial.muted_node = add();
@@ -623,10 +612,9 @@ START_TEST(member_that_has_not_responded_is_asked_once)
     cut_power(19);
     await_leaves(19, 19, manual_s[UDP_MINIMAL][1]);
 }
-END_TEST
 
 // Like release 0.7.0, the node 3 sends no lease message unasked.
-START_TEST(older_member_that_is_not_ready_is_not_asked)
+TEST(older_member_that_is_not_ready_is_not_asked)
 {
     open_world(configure(UDP_MINIMAL, 1), 20);
     trial.muted_node = 3;
@@ -636,11 +624,10 @@ START_TEST(older_member_that_is_not_ready_is_not_asked)
     run_s(600);
     ck_assert_int_eq(trial.questions, 0);
 }
-END_TEST
 
 // Like release 0.7.0, the disabled node responds without a `vers`. A newcomer that waited for its
 // turn would miss its own, which brings questions about its record.
-START_TEST(bare_response_earns_no_turn)
+TEST(bare_response_earns_no_turn, .loops = 8)
 {
     open_world(configure(BRIDGE, 1), 8);
     world_enable(world, _i, false);
@@ -653,9 +640,8 @@ START_TEST(bare_response_earns_no_turn)
     run_s(1000);
     ck_assert_int_eq(trial.record_questions, 0);
 }
-END_TEST
 
-START_TEST(newcomer_expects_no_turn_of_a_disabled_member)
+TEST(newcomer_expects_no_turn_of_a_disabled_member)
 {
     struct member_status other = {0};
     open_world(configure(UDP_MINIMAL, 1), 8);
@@ -668,56 +654,4 @@ START_TEST(newcomer_expects_no_turn_of_a_disabled_member)
     for (uint32_t at = 0; engine_next_member(world_engine(world, newcomer), &at, &other);) {
         ck_assert_int_eq(other.is_unready, world_find(world, other.name) == 3);
     }
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_set_timeout(tcase, 0);
-    tcase_add_checked_fixture(tcase, NULL, close_world);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-int main(void)
-{
-    const int worlds = SETUPS * (is_full() ? SIZES : 2);
-    Suite *suite = suite_create("silence");
-    TCase *tcase = add_case(suite, "H6: dead members");
-    tcase_add_loop_test(tcase, manual_has_the_times_of_check, 0, SETUPS * SIZES);
-    tcase_add_loop_test(tcase, dead_member_leaves_within_the_manuals_time, 0, worlds);
-    tcase_add_loop_test(tcase, dead_site_leaves_within_the_manuals_time, 0, 2);
-    tcase_add_loop_test(tcase, disabled_member_stays_until_it_dies, 0, 2);
-    tcase_add_loop_test(tcase, one_asker_is_enough, 0, 2);
-    tcase_add_loop_test(tcase, one_node_asks_for_all, 0, 3);
-    tcase = add_case(suite, "H6: living members");
-    tcase_add_test(tcase, three_lost_beacons_drop_no_member);
-    tcase_add_test(tcase, member_that_misses_its_turns_is_asked);
-    tcase_add_test(tcase, member_is_asked_before_it_is_forgotten);
-    tcase_add_loop_test(tcase, idle_members_send_unasked, 0, 2);
-    tcase_add_test(tcase, firmware_core_is_not_dropped_for_its_silence);
-    tcase_add_test(tcase, firmware_core_inherits_no_ability_with_a_name);
-    tcase_add_test(tcase, bridge_that_blocks_questions_costs_no_member);
-    tcase_add_test(tcase, broker_that_denies_questions_keeps_no_dead_member);
-    tcase_add_loop_test(tcase, stalled_connection_drops_no_member, 0, 2);
-    tcase_add_test(tcase, response_counts_although_the_vers_of_its_process_was_lost);
-    tcase = add_case(suite, "H6: packet loss");
-    tcase_add_loop_test(tcase, loss_drops_no_living_member, 0, 2);
-    tcase_add_test(tcase, loss_confirms_no_leave_of_a_living_leader);
-    tcase = add_case(suite, "H6: the steady leader");
-    tcase_add_loop_test(tcase, leader_that_responds_has_only_a_tentative_leave, 0, 2);
-    tcase_add_loop_test(tcase, dead_leader_leaves_after_the_questions, 0, 2);
-    tcase_add_test(tcase, restart_confirms_the_leave_of_a_leader);
-    tcase = add_case(suite, "H6: newcomers");
-    tcase_add_loop_test(tcase, newcomer_knows_all_within_seconds, 0, worlds);
-    tcase_add_test(tcase, member_that_has_not_responded_is_asked_once);
-    tcase_add_test(tcase, older_member_that_is_not_ready_is_not_asked);
-    tcase_add_loop_test(tcase, bare_response_earns_no_turn, 0, 8);
-    tcase_add_test(tcase, newcomer_expects_no_turn_of_a_disabled_member);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The parts of the simulator: chance, the queue, slots, the measure and the trace.
-#include <check.h>
 
+#include "harness/test.h"
 #include "sim/observe/measure.h"
 #include "sim/observe/trace.h"
 #include "sim/world/event_heap.h"
@@ -20,7 +20,13 @@ static int64_t ns(double seconds)
 
 // --- Chance ------------------------------------------------------------------------------------
 
-START_TEST(chance_of_a_seed_is_always_the_same)
+static void set_up(void);
+static void tear_down(void);
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("Chance, queue, slots");
+
+TEST(chance_of_a_seed_is_always_the_same)
 {
     static const uint64_t of_1[] = {UINT64_C(0xe5fdc025e13eeed5), UINT64_C(0xe85028e6b31f8e7a),
                                     UINT64_C(0xa288ccdc266474e3)};
@@ -31,9 +37,8 @@ START_TEST(chance_of_a_seed_is_always_the_same)
     struct prng other = {2};
     ck_assert_uint_ne(prng_bits(&other), of_1[0]);
 }
-END_TEST
 
-START_TEST(chance_keeps_its_bounds_and_reaches_them)
+TEST(chance_keeps_its_bounds_and_reaches_them)
 {
     struct prng chance = {1};
     bool below[6] = {false}, between[7] = {false};
@@ -49,7 +54,6 @@ START_TEST(chance_keeps_its_bounds_and_reaches_them)
     ck_assert_uint_eq(prng_below(&chance, 1), 0);
     ck_assert_int_eq(prng_between(&chance, 5, 5), 5);
 }
-END_TEST
 
 static int times_of(double share)
 {
@@ -61,18 +65,17 @@ static int times_of(double share)
     return times;
 }
 
-START_TEST(chance_comes_true_its_share_of_the_time)
+TEST(chance_comes_true_its_share_of_the_time)
 {
     ck_assert_int_eq(times_of(0), 0);
     ck_assert_int_eq(times_of(1), 10000);
     ck_assert_int_ge(times_of(0.25), 2400);
     ck_assert_int_le(times_of(0.25), 2600);
 }
-END_TEST
 
 // --- The queue -----------------------------------------------------------------------------------
 
-START_TEST(the_queue_goes_by_time_then_by_insertion)
+TEST(the_queue_goes_by_time_then_by_insertion)
 {
     static const int64_t times[] = {5, 3, 5, 1, 3, 5};
     static const uint32_t order[] = {3, 1, 4, 0, 2, 5};
@@ -86,7 +89,6 @@ START_TEST(the_queue_goes_by_time_then_by_insertion)
     ck_assert_uint_eq(queue.count, 0);
     event_heap_free(&queue);
 }
-END_TEST
 
 static struct heap_entry take_after(struct event_heap *queue, const struct heap_entry *last)
 {
@@ -97,7 +99,7 @@ static struct heap_entry take_after(struct event_heap *queue, const struct heap_
 }
 
 // Two in, one out, then all out: many of the same time.
-START_TEST(the_queue_stays_in_order_while_it_is_used)
+TEST(the_queue_stays_in_order_while_it_is_used)
 {
     struct event_heap queue = {0};
     struct prng chance = {1};
@@ -115,12 +117,11 @@ START_TEST(the_queue_stays_in_order_while_it_is_used)
     }
     event_heap_free(&queue);
 }
-END_TEST
 
 // --- Slots -------------------------------------------------------------------------------------
 
 // A cycle of 10 and a gap of 1.5: a slot begins 7 s after the last at the earliest.
-START_TEST(slots_begin_long_after_each_other)
+TEST(slots_begin_long_after_each_other)
 {
     struct slots slots = {0};
     ck_assert(slots_beacon(&slots, &params_default, ns(1)));
@@ -132,9 +133,8 @@ START_TEST(slots_begin_long_after_each_other)
     ck_assert_uint_eq(slots.collided, 1);
     ck_assert(!slots.is_collided);
 }
-END_TEST
 
-START_TEST(a_lone_node_opens_slots_a_gap_and_two_slacks_before_its_cycle_ends)
+TEST(a_lone_node_opens_slots_a_gap_and_two_slacks_before_its_cycle_ends)
 {
     struct slots slots = {0};
     struct params params = params_default;
@@ -143,9 +143,8 @@ START_TEST(a_lone_node_opens_slots_a_gap_and_two_slacks_before_its_cycle_ends)
     ck_assert(!slots_beacon(&slots, &params, ns(3980)));
     ck_assert(slots_beacon(&slots, &params, ns(1 + 4000 - 1.5 - 8.15)));
 }
-END_TEST
 
-START_TEST(a_slot_that_has_ended_before_its_time_is_followed_by_the_next)
+TEST(a_slot_that_has_ended_before_its_time_is_followed_by_the_next)
 {
     struct slots slots = {0};
     slots_beacon(&slots, &params_default, ns(1));
@@ -155,9 +154,8 @@ START_TEST(a_slot_that_has_ended_before_its_time_is_followed_by_the_next)
     ck_assert_uint_eq(slots.count, 2);
     ck_assert_uint_eq(slots.collided, 1);
 }
-END_TEST
 
-START_TEST(slots_collide_once)
+TEST(slots_collide_once)
 {
     struct slots slots = {0};
     for (int i = 0; i < 4; i++) {
@@ -167,9 +165,10 @@ START_TEST(slots_collide_once)
     ck_assert_uint_eq(slots.collided, 1);
     ck_assert_int_eq(slots.begun_ns, ns(1));
 }
-END_TEST
 
 // --- The measure: nodes are real, what they report is made up ----------------------------------
+
+CASE("The measure");
 
 static struct world *w;
 static struct measure *measure;
@@ -265,7 +264,7 @@ static void ck_spread(const struct distribution *spread, struct distribution wan
 }
 
 // 3 to 5 one, to 7 both, to 11 one whose holder says nothing when its time is over, to 13 nobody.
-START_TEST(the_measure_shares_the_time_out)
+TEST(the_measure_shares_the_time_out)
 {
     begin(2);
     lead(3, 0, 11);
@@ -277,10 +276,9 @@ START_TEST(the_measure_shares_the_time_out)
     ck_assert_double_eq_tol(figures.tagged_share[2], 0.2, 1e-9);
     ck_assert_double_eq_tol(figures.virtual_s, 12, 1e-9);
 }
-END_TEST
 
 // Takeovers of 1 to 200 hundredths of a second, in no order.
-START_TEST(the_measure_spreads_its_samples)
+TEST(the_measure_spreads_its_samples)
 {
     begin(2);
     for (int i = 0; i < 200; i++) {
@@ -296,9 +294,8 @@ START_TEST(the_measure_spreads_its_samples)
     ck_spread(&figures.turns, (struct distribution){2, 200, 200, 200, 200});
     ck_assert_uint_eq(figures.heal_s.count, 0);
 }
-END_TEST
 
-START_TEST(the_measure_gathers_runs)
+TEST(the_measure_gathers_runs)
 {
     for (int i = 0; i < 3; i++) {
         begin(1);
@@ -310,9 +307,8 @@ START_TEST(the_measure_gathers_runs)
     ck_assert_double_eq_tol(figures.virtual_s, 30, 1e-9);
     ck_assert_double_eq_tol(figures.tagged_share[1], (4 + 3 + 2) / 24.0, 1e-9);
 }
-END_TEST
 
-START_TEST(the_measure_counts_slots_when_the_rings_are_full)
+TEST(the_measure_counts_slots_when_the_rings_are_full)
 {
     begin(2);
     beacon(2, 0);
@@ -330,9 +326,8 @@ START_TEST(the_measure_counts_slots_when_the_rings_are_full)
     ck_assert_uint_eq(figures.beacons, 3);
     ck_assert_uint_eq(figures.collided, 1);
 }
-END_TEST
 
-START_TEST(the_measure_says_never_when_one_ring_is_not_full)
+TEST(the_measure_says_never_when_one_ring_is_not_full)
 {
     begin(2);
     beacon(2, 0);
@@ -341,10 +336,9 @@ START_TEST(the_measure_says_never_when_one_ring_is_not_full)
     end(10);
     ck_assert_uint_eq(figures.ring_full_slots, 0);
 }
-END_TEST
 
 // They follow one head; their rings may differ further back.
-START_TEST(the_measure_sees_islands_heal)
+TEST(the_measure_sees_islands_heal)
 {
     begin(2);
     slot(4, 0, "n0", NULL);
@@ -356,7 +350,6 @@ START_TEST(the_measure_sees_islands_heal)
     end(20);
     ck_spread(&figures.heal_s, (struct distribution){1, 4.5, 4.5, 4.5, 4.5});
 }
-END_TEST
 
 static void settle(double at, int node, size_t total)
 {
@@ -364,7 +357,7 @@ static void settle(double at, int node, size_t total)
 }
 
 // From the last change until all who run have one among those who run.
-START_TEST(the_measure_sees_all_have_an_index)
+TEST(the_measure_sees_all_have_an_index)
 {
     begin(3);
     settle(15, 0, 3);
@@ -379,9 +372,8 @@ START_TEST(the_measure_sees_all_have_an_index)
     end(50);
     ck_spread(&figures.settled_s, (struct distribution){2, 17, 17, 21, 21});
 }
-END_TEST
 
-START_TEST(the_measure_counts_the_members_of_each_island)
+TEST(the_measure_counts_the_members_of_each_island)
 {
     begin(2);
     settle(15, 0, 2);
@@ -393,9 +385,8 @@ START_TEST(the_measure_counts_the_members_of_each_island)
     end(50);
     ck_spread(&figures.settled_s, (struct distribution){2, 14, 14, 14, 14});
 }
-END_TEST
 
-START_TEST(an_index_that_is_given_up_counts_no_more)
+TEST(an_index_that_is_given_up_counts_no_more)
 {
     begin(2);
     settle(15, 0, 2);
@@ -404,10 +395,9 @@ START_TEST(an_index_that_is_given_up_counts_no_more)
     end(50);
     ck_assert_uint_eq(figures.settled_s.count, 0);
 }
-END_TEST
 
 // As the codec writes them: 16 bytes, 91 and 38.
-START_TEST(the_measure_counts_bytes)
+TEST(the_measure_counts_bytes)
 {
     struct message vers = {.type = MESSAGE_VERS, .node = name_of("n0"), .params = params_default};
     vers.params.n_hosts = 100;
@@ -418,9 +408,8 @@ START_TEST(the_measure_counts_bytes)
     end(86401);
     ck_assert_double_eq_tol(figures.bytes_per_day, (16 + 91 + 38) / 2.0, 1e-9);
 }
-END_TEST
 
-START_TEST(without_a_run_there_is_nothing_to_tell)
+TEST(without_a_run_there_is_nothing_to_tell)
 {
     measure_stats(measure, &figures);
     ck_assert_uint_eq(figures.first_tag_s.count, 0);
@@ -428,9 +417,10 @@ START_TEST(without_a_run_there_is_nothing_to_tell)
     ck_assert_double_eq(figures.tagged_share[0], 0);
     ck_assert_double_eq(figures.bytes_per_day, 0);
 }
-END_TEST
 
 // --- The trace ---------------------------------------------------------------------------------
+
+CASE("The trace");
 
 static void watch(void *context, const struct world_event *news)
 {
@@ -457,7 +447,7 @@ static void trace_of(uint64_t seed, FILE *out, char hex[TRACE_HASH_HEX])
     world_free(world);
 }
 
-START_TEST(equal_worlds_have_equal_traces)
+TEST(equal_worlds_have_equal_traces)
 {
     char one[TRACE_HASH_HEX], same[TRACE_HASH_HEX], other[TRACE_HASH_HEX];
     trace_of(1, NULL, one);
@@ -467,10 +457,9 @@ START_TEST(equal_worlds_have_equal_traces)
     ck_assert_str_eq(one, same);
     ck_assert_str_ne(one, other);
 }
-END_TEST
 
 // Whoever reads along changes nothing.
-START_TEST(a_trace_can_be_read_while_it_grows)
+TEST(a_trace_can_be_read_while_it_grows)
 {
     char hex[TRACE_HASH_HEX], quiet[TRACE_HASH_HEX], *text = NULL;
     size_t len = 0;
@@ -485,7 +474,6 @@ START_TEST(a_trace_can_be_read_while_it_grows)
     ck_assert_ptr_nonnull(strstr(text, " a tag slot="));
     free(text);
 }
-END_TEST
 
 // Returns the lines that trace_print_last() prints, to be freed.
 static char *last_lines(const struct trace *trace)
@@ -505,7 +493,7 @@ static void ck_last_lines(const struct trace *trace, const char *wanted)
     free(text);
 }
 
-START_TEST(the_last_50_lines_are_kept)
+TEST(the_last_50_lines_are_kept)
 {
     struct trace *trace = trace_new(w, NULL);
     char wanted[50 * 32], text[16];
@@ -525,9 +513,8 @@ START_TEST(the_last_50_lines_are_kept)
     ck_last_lines(trace, wanted);
     trace_free(trace);
 }
-END_TEST
 
-START_TEST(of_a_long_line_the_begin_is_kept)
+TEST(of_a_long_line_the_begin_is_kept)
 {
     struct trace *trace = trace_new(w, NULL);
     char text[1001] = {0};
@@ -539,9 +526,8 @@ START_TEST(of_a_long_line_the_begin_is_kept)
     free(last);
     trace_free(trace);
 }
-END_TEST
 
-START_TEST(what_is_done_to_nodes_is_traced)
+TEST(what_is_done_to_nodes_is_traced)
 {
     struct trace *trace = trace_new(w, NULL);
     world_add(w, "a", 0);
@@ -558,68 +544,4 @@ START_TEST(what_is_done_to_nodes_is_traced)
                          "0.000000 a * away\n0.000000 a * drained\n"
                          "0.000000 a * hinted\n");
     trace_free(trace);
-}
-END_TEST
-
-// --- The suite ----------------------------------------------------------------------------------
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
-
-static void add_chance_queue_and_slots(Suite *suite)
-{
-    TCase *tests = add_case(suite, "Chance, queue, slots");
-    tcase_add_test(tests, chance_of_a_seed_is_always_the_same);
-    tcase_add_test(tests, chance_keeps_its_bounds_and_reaches_them);
-    tcase_add_test(tests, chance_comes_true_its_share_of_the_time);
-    tcase_add_test(tests, the_queue_goes_by_time_then_by_insertion);
-    tcase_add_test(tests, the_queue_stays_in_order_while_it_is_used);
-    tcase_add_test(tests, slots_begin_long_after_each_other);
-    tcase_add_test(tests, a_lone_node_opens_slots_a_gap_and_two_slacks_before_its_cycle_ends);
-    tcase_add_test(tests, a_slot_that_has_ended_before_its_time_is_followed_by_the_next);
-    tcase_add_test(tests, slots_collide_once);
-}
-
-static void add_the_measure(Suite *suite)
-{
-    TCase *tests = add_case(suite, "The measure");
-    tcase_add_test(tests, the_measure_shares_the_time_out);
-    tcase_add_test(tests, the_measure_spreads_its_samples);
-    tcase_add_test(tests, the_measure_gathers_runs);
-    tcase_add_test(tests, the_measure_counts_slots_when_the_rings_are_full);
-    tcase_add_test(tests, the_measure_says_never_when_one_ring_is_not_full);
-    tcase_add_test(tests, the_measure_sees_islands_heal);
-    tcase_add_test(tests, the_measure_sees_all_have_an_index);
-    tcase_add_test(tests, the_measure_counts_the_members_of_each_island);
-    tcase_add_test(tests, an_index_that_is_given_up_counts_no_more);
-    tcase_add_test(tests, the_measure_counts_bytes);
-    tcase_add_test(tests, without_a_run_there_is_nothing_to_tell);
-}
-
-static void add_the_trace(Suite *suite)
-{
-    TCase *tests = add_case(suite, "The trace");
-    tcase_add_test(tests, equal_worlds_have_equal_traces);
-    tcase_add_test(tests, a_trace_can_be_read_while_it_grows);
-    tcase_add_test(tests, the_last_50_lines_are_kept);
-    tcase_add_test(tests, of_a_long_line_the_begin_is_kept);
-    tcase_add_test(tests, what_is_done_to_nodes_is_traced);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("sim_components");
-    add_chance_queue_and_slots(suite);
-    add_the_measure(suite);
-    add_the_trace(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The rules of a station, alone and in random fleets on one broker. The agent and every stand-in
 // run a real engine. STATION_WORLDS sets the number of fleets.
-#include <check.h>
 
 #include "base/util/hash.h"
 #include "base/util/time_units.h"
 #include "core/engine.h"
+#include "harness/test.h"
 #include "lib/station/rules/station_rules.h"
 
 #include <stdio.h>
@@ -264,7 +264,16 @@ static struct host *expect_one_holder(void)
 
 // --- The last resort -----------------------------------------------------------------------------
 
-START_TEST(one_station_stands_in_for_the_agent)
+static int world_count(void)
+{
+    const char *wanted = getenv("STATION_WORLDS");
+    return wanted != NULL ? (int)strtol(wanted, NULL, 10) : 50;
+}
+
+FIXTURE(.tear_down = tear_down, .timeout_s = 120);
+CASE("resort: one turn holder without agents");
+
+TEST(one_station_stands_in_for_the_agent, .loops = world_count())
 {
     fleet.random = splitmix_mix((uint64_t)_i);
     make_fleet(3 << draw(NULL) % 7);
@@ -294,9 +303,8 @@ START_TEST(one_station_stands_in_for_the_agent)
     ck_assert_int_eq(holder->returns, 3);
     ck_assert_int_eq(holder->reconnects, 0);
 }
-END_TEST
 
-START_TEST(few_of_ten_thousand_step_in_even_if_enabled_together)
+TEST(few_of_ten_thousand_step_in_even_if_enabled_together)
 {
     make_fleet(10000);
     give_all((struct station_input){.type = STATION_WILLING, .is_set = false});
@@ -306,9 +314,8 @@ START_TEST(few_of_ten_thousand_step_in_even_if_enabled_together)
     ck_assert_ptr_nonnull(run_for(3 * CYCLE_NS));
     ck_assert_int_le(fleet.step_ins, 3);
 }
-END_TEST
 
-START_TEST(disabled_or_unhealthy_station_steps_back)
+TEST(disabled_or_unhealthy_station_steps_back, .loops = 2)
 {
     struct host *station = make_fleet(1);
     expect_one_holder();
@@ -316,9 +323,8 @@ START_TEST(disabled_or_unhealthy_station_steps_back)
     ck_assert_ptr_null(run_for(10 * CYCLE_NS));
     ck_assert_int_eq(station->last_report.report, _i == 0 ? REPORT_HERE : REPORT_UNHEALTHY);
 }
-END_TEST
 
-START_TEST(station_without_an_acknowledgement_reconnects)
+TEST(station_without_an_acknowledgement_reconnects)
 {
     struct host *station = make_fleet(1);
     station->is_cut_off = true;
@@ -328,9 +334,8 @@ START_TEST(station_without_an_acknowledgement_reconnects)
     ck_assert_int_eq(station->reconnects, 1);
     ck_assert_int_eq(fleet.step_ins, 0);
 }
-END_TEST
 
-START_TEST(refused_station_tries_every_quarter_of_an_hour)
+TEST(refused_station_tries_every_quarter_of_an_hour)
 {
     make_fleet(1);
     fleet.refuses_members = true;
@@ -339,9 +344,10 @@ START_TEST(refused_station_tries_every_quarter_of_an_hour)
     run_for(3600 * NS_PER_S);
     ck_assert(fleet.step_ins == 3 || fleet.step_ins == 4);
 }
-END_TEST
 
 // --- Reports -------------------------------------------------------------------------------------
+
+CASE("reports: what a station says");
 
 static void expect_report(const struct host *station, int count, enum station_report report,
                           int64_t for_s)
@@ -351,7 +357,7 @@ static void expect_report(const struct host *station, int count, enum station_re
     ck_assert_int_eq(station->last_report.for_s, for_s);
 }
 
-START_TEST(station_reports_only_while_it_is_healthy)
+TEST(station_reports_only_while_it_is_healthy, .loops = 2)
 {
     struct host *station = make_fleet(1);
     start_engine(&fleet.hosts[AGENT]);
@@ -365,9 +371,8 @@ START_TEST(station_reports_only_while_it_is_healthy)
     give(station, (struct station_input){.type = STATION_STOP});
     expect_report(station, 6, REPORT_LEFT, 0);
 }
-END_TEST
 
-START_TEST(absence_replaces_left_until_it_ends)
+TEST(absence_replaces_left_until_it_ends)
 {
     const struct station_input away = {.type = STATION_AWAY, .span_ns = 600 * NS_PER_S};
     struct host *station = make_fleet(1);
@@ -384,7 +389,6 @@ START_TEST(absence_replaces_left_until_it_ends)
     give(station, (struct station_input){.type = STATION_STOP});
     expect_report(station, 6, REPORT_ASLEEP, 600);
 }
-END_TEST
 
 // Returns a station that has not connected yet, with the settings in `rules`.
 static struct host *make_quiet(struct station_rules rules)
@@ -404,7 +408,7 @@ static void reconnect(struct host *station)
     give(station, (struct station_input){.type = STATION_UP, .span_ns = KEEPALIVE_NS});
 }
 
-START_TEST(quiet_station_only_reports)
+TEST(quiet_station_only_reports)
 {
     struct host *station = make_quiet((struct station_rules){.report_every_ns = 1200 * NS_PER_S});
     reconnect(station);
@@ -412,9 +416,8 @@ START_TEST(quiet_station_only_reports)
     expect_report(station, 4, REPORT_HERE, 1200);
     ck_assert_int_eq(station->losses + station->reconnects + fleet.step_ins, 0);
 }
-END_TEST
 
-START_TEST(fleet_that_connects_together_spreads_its_reports)
+TEST(fleet_that_connects_together_spreads_its_reports)
 {
     enum { STATIONS = 220, FOR_S = 110 };
     make_fleet(STATIONS);
@@ -431,9 +434,8 @@ START_TEST(fleet_that_connects_together_spreads_its_reports)
     }
     ck_assert_int_eq(total, (intmax_t)3 * STATIONS);
 }
-END_TEST
 
-START_TEST(hung_program_is_unhealthy_until_its_next_heartbeat)
+TEST(hung_program_is_unhealthy_until_its_next_heartbeat)
 {
     struct host *station = make_quiet((struct station_rules){.alive_within_ns = 60 * NS_PER_S});
     reconnect(station);
@@ -454,9 +456,8 @@ START_TEST(hung_program_is_unhealthy_until_its_next_heartbeat)
     run_for(160 * NS_PER_S);
     ck_assert_int_eq(station->last_report.report, REPORT_UNHEALTHY);
 }
-END_TEST
 
-START_TEST(sleep_is_repeated_until_it_is_acknowledged)
+TEST(sleep_is_repeated_until_it_is_acknowledged)
 {
     struct host *station = make_quiet((struct station_rules){0});
     give(station, (struct station_input){.type = STATION_AWAY, .span_ns = 600 * NS_PER_S});
@@ -474,39 +475,4 @@ START_TEST(sleep_is_repeated_until_it_is_acknowledged)
     give(station, (struct station_input){.type = STATION_STOPPING});
     expect_report(station, 4, REPORT_ASLEEP, 590);
     ck_assert(station_rules_is_sleep_unacked(&station->rules, fleet.now_ns));
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_add_checked_fixture(tests, NULL, tear_down);
-    tcase_set_timeout(tests, 120);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
-
-int main(void)
-{
-    const char *worlds = getenv("STATION_WORLDS");
-    Suite *suite = suite_create("station");
-    TCase *tests = add_case(suite, "resort: one turn holder without agents");
-    tcase_add_loop_test(tests, one_station_stands_in_for_the_agent, 0,
-                        worlds != NULL ? (int)strtol(worlds, NULL, 10) : 50);
-    tcase_add_test(tests, few_of_ten_thousand_step_in_even_if_enabled_together);
-    tcase_add_loop_test(tests, disabled_or_unhealthy_station_steps_back, 0, 2);
-    tcase_add_test(tests, station_without_an_acknowledgement_reconnects);
-    tcase_add_test(tests, refused_station_tries_every_quarter_of_an_hour);
-    tests = add_case(suite, "reports: what a station says");
-    tcase_add_loop_test(tests, station_reports_only_while_it_is_healthy, 0, 2);
-    tcase_add_test(tests, absence_replaces_left_until_it_ends);
-    tcase_add_test(tests, quiet_station_only_reports);
-    tcase_add_test(tests, fleet_that_connects_together_spreads_its_reports);
-    tcase_add_test(tests, hung_program_is_unhealthy_until_its_next_heartbeat);
-    tcase_add_test(tests, sleep_is_repeated_until_it_is_acknowledged);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,9 +2,9 @@
 // Random worlds of agents and library members, judged by a subscriber of the event topic that drops
 // repeated identifiers, and by the agents' lists (rules T1 to T9). SEEDS sets the number of worlds
 // of each kind (100), and FIRST the first seed. TRACE prints what the agents see and publish.
-#include <check.h>
 
 #include "base/util/byte_order.h"
+#include "harness/test.h"
 #include "presence/members/member_register.h"
 #include "presence/members/member_row.h"
 #include "sim/world/world.h"
@@ -980,7 +980,10 @@ static void play_world(enum kind kind, uint64_t seed)
     }
 }
 
-START_TEST(every_change_reaches_the_topic)
+FIXTURE(.timeout_s = TEST_NO_TIMEOUT);
+CASE("T: calm");
+
+TEST(every_change_reaches_the_topic, .first = CALM)
 {
     static const uint64_t hard_seeds[] = {11399, 111609, 112623, 113342};
     const uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 100);
@@ -1000,32 +1003,30 @@ START_TEST(every_change_reaches_the_topic)
         play_world((enum kind)_i, hard_seeds[i]);
     }
 }
-END_TEST
 
-static void add_case(Suite *suite, const char *name, enum kind kind)
-{
-    TCase *worlds = tcase_create(name);
-    tcase_set_timeout(worlds, 0);
-    tcase_add_loop_test(worlds, every_change_reaches_the_topic, (int)kind, (int)kind + 1);
-    suite_add_tcase(suite, worlds);
-}
+CASE("T: takeover");
+TEST_AGAIN(every_change_reaches_the_topic, .first = TAKEOVER);
 
-int main(void)
-{
-    Suite *suite = suite_create("topic");
-    add_case(suite, "T: calm", CALM);
-    add_case(suite, "T: takeover", TAKEOVER);
-    add_case(suite, "T: broker", BROKER);
-    add_case(suite, "T: events-to", EVENTS_TO);
-    add_case(suite, "T: restarts", RESTARTS);
-    add_case(suite, "T: unretained", UNRETAINED);
-    add_case(suite, "T: bridge", BRIDGE);
-    add_case(suite, "T: exact", EXACT);
-    add_case(suite, "T: no topic", NO_TOPIC);
-    add_case(suite, "T: gateways", GATEWAYS);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+CASE("T: broker");
+TEST_AGAIN(every_change_reaches_the_topic, .first = BROKER);
+
+CASE("T: events-to");
+TEST_AGAIN(every_change_reaches_the_topic, .first = EVENTS_TO);
+
+CASE("T: restarts");
+TEST_AGAIN(every_change_reaches_the_topic, .first = RESTARTS);
+
+CASE("T: unretained");
+TEST_AGAIN(every_change_reaches_the_topic, .first = UNRETAINED);
+
+CASE("T: bridge");
+TEST_AGAIN(every_change_reaches_the_topic, .first = BRIDGE);
+
+CASE("T: exact");
+TEST_AGAIN(every_change_reaches_the_topic, .first = EXACT);
+
+CASE("T: no topic");
+TEST_AGAIN(every_change_reaches_the_topic, .first = NO_TOPIC);
+
+CASE("T: gateways");
+TEST_AGAIN(every_change_reaches_the_topic, .first = GATEWAYS);
