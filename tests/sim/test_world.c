@@ -2,15 +2,16 @@
 // Whole groups in virtual time: steady ones, and through deaths, freezes, splits, floods and loss.
 // The referee watches the invariants of doc/protocol in each; what is claimed beyond is counted
 // here.
-#include <check.h>
 
+#include "harness/test.h"
 #include "sim/observe/measure.h"
 #include "sim/observe/trace.h"
 #include "sim/referee/referee.h"
 #include "sim/world/world.h"
 
 #include <stdio.h>
-#include <stdlib.h>
+
+#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
 
 enum { NODES_MAX = 32 };
 
@@ -273,8 +274,12 @@ static void begin_group(int group)
     steady_group(1, groups[group].count);
 }
 
+// The timeout allows for sanitizers and valgrind.
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
+CASE("Steady groups");
+
 // I11: 2 * N * nodes slots; twice.
-START_TEST(i11_everybody_has_a_turn)
+TEST(i11_everybody_has_a_turn, .loops = COUNT(groups))
 {
     int count = groups[_i].count;
     begin_group(_i);
@@ -288,9 +293,8 @@ START_TEST(i11_everybody_has_a_turn)
         ck_no_violation("steady");
     }
 }
-END_TEST
 
-START_TEST(i3_one_beacon_a_slot)
+TEST(i3_one_beacon_a_slot, .loops = COUNT(groups))
 {
     begin_group(_i);
     run_for(SECONDS(3000));
@@ -302,10 +306,9 @@ START_TEST(i3_one_beacon_a_slot)
     ck_assert_uint_eq(counts->hists, 0);
     ck_assert_uint_eq(counts->collisions, 0);
 }
-END_TEST
 
 // Willing hand-over: nobody leads for a latency and the slack.
-START_TEST(i2_the_next_is_tagged_one_latency_after_the_last)
+TEST(i2_the_next_is_tagged_one_latency_after_the_last, .loops = COUNT(groups))
 {
     begin_group(_i);
     run_for(SECONDS(3000));
@@ -313,9 +316,8 @@ START_TEST(i2_the_next_is_tagged_one_latency_after_the_last)
     ck_assert_int_le(pause_ns, config.latency.max_ns + params_slack_ns(&config.params));
     ck_assert_int_eq(pause_ns > 0, groups[_i].count > 1); // a lone node renews: no pause at all
 }
-END_TEST
 
-START_TEST(d2_a_lone_node_is_tagged_without_a_pause)
+TEST(d2_a_lone_node_is_tagged_without_a_pause)
 {
     steady_group(1, 1);
     run_for(SECONDS(1000));
@@ -323,11 +325,12 @@ START_TEST(d2_a_lone_node_is_tagged_without_a_pause)
     ck_assert_uint_eq(events_of(0, EVENT_TAG), 0);
     ck_assert_uint_ge(events_of(0, EVENT_RENEW), 100);
 }
-END_TEST
 
 // --- Starting ----------------------------------------------------------------------------------
 
-START_TEST(j1_all_that_start_together_agree)
+CASE("Starting");
+
+TEST(j1_all_that_start_together_agree)
 {
     set_latency(0.5);
     for (uint64_t seed = 1; seed <= 50; seed++) {
@@ -338,10 +341,9 @@ START_TEST(j1_all_that_start_together_agree)
         ck_no_violation("started together");
     }
 }
-END_TEST
 
 // The newcomer has the highest value, and the group is in the middle of a slot.
-START_TEST(j1_a_newcomer_does_not_cut_the_slot)
+TEST(j1_a_newcomer_does_not_cut_the_slot)
 {
     set_latency(0.5);
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -358,9 +360,8 @@ START_TEST(j1_a_newcomer_does_not_cut_the_slot)
         ck_no_violation("a newcomer");
     }
 }
-END_TEST
 
-START_TEST(who_has_no_value_never_leads_until_it_has_one)
+TEST(who_has_no_value_never_leads_until_it_has_one)
 {
     set_latency(0.5);
     begin(1);
@@ -374,9 +375,8 @@ START_TEST(who_has_no_value_never_leads_until_it_has_one)
     ck_assert_uint_gt(tags_of(2), 0);
     ck_no_violation("values change");
 }
-END_TEST
 
-START_TEST(j2_a_disabled_node_is_passed_over)
+TEST(j2_a_disabled_node_is_passed_over)
 {
     set_latency(0.5);
     steady_group(1, 4);
@@ -389,9 +389,8 @@ START_TEST(j2_a_disabled_node_is_passed_over)
     ck_assert_uint_gt(tags_of(2), 0);
     ck_no_violation("disabled and enabled");
 }
-END_TEST
 
-START_TEST(v1_new_parameters_reach_everybody)
+TEST(v1_new_parameters_reach_everybody)
 {
     set_latency(0.5);
     steady_group(1, 5);
@@ -408,7 +407,6 @@ START_TEST(v1_new_parameters_reach_everybody)
     ck_assert_uint_ge(events_of_all(EVENT_TAG), 60);
     ck_no_violation("new parameters");
 }
-END_TEST
 
 // A newcomer of other parameters takes over those that it finds, be they lower or greater, or has
 // all others take its own if their version is higher.
@@ -418,7 +416,7 @@ static const struct {
     bool stands;
 } newcomers[] = {{0, 6, false}, {0, 600, false}, {1, 6, true}};
 
-START_TEST(v1_a_newcomer_of_other_parameters_agrees_with_the_group)
+TEST(v1_a_newcomer_of_other_parameters_agrees_with_the_group, .loops = COUNT(newcomers))
 {
     set_latency(0.25);
     steady_group(1, 4);
@@ -434,9 +432,8 @@ START_TEST(v1_a_newcomer_of_other_parameters_agrees_with_the_group)
     ck_assert_uint_eq(events_of(newcomer, EVENT_SETUP), stands ? 1 : 2); // its own is the first
     ck_assert_uint_eq(events_of(0, EVENT_SETUP), stands ? 1 : 0);
 }
-END_TEST
 
-START_TEST(a_deaf_node_is_heard_and_hears_nobody)
+TEST(a_deaf_node_is_heard_and_hears_nobody)
 {
     set_latency(0.5);
     begin(1);
@@ -451,13 +448,14 @@ START_TEST(a_deaf_node_is_heard_and_hears_nobody)
     run_for(SECONDS(100));
     ck_assert_uint_eq(events_of(0, EVENT_JOIN), 2);
 }
-END_TEST
 
 // --- Deaths ------------------------------------------------------------------------------------
 
+CASE("Deaths");
+
 static const int sizes[] = {2, 5, 20};
 
-START_TEST(i2_the_holder_dies_and_the_next_takes_over)
+TEST(i2_the_holder_dies_and_the_next_takes_over, .loops = COUNT(sizes))
 {
     set_latency(0.5);
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -469,10 +467,9 @@ START_TEST(i2_the_holder_dies_and_the_next_takes_over)
         ck_no_violation("the holder died");
     }
 }
-END_TEST
 
 // The last `nodes` holders are the ring.
-START_TEST(i2_the_whole_ring_dies_and_an_outsider_takes_over)
+TEST(i2_the_whole_ring_dies_and_an_outsider_takes_over)
 {
     set_latency(0.5);
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -488,9 +485,8 @@ START_TEST(i2_the_whole_ring_dies_and_an_outsider_takes_over)
         ck_no_violation("the ring died");
     }
 }
-END_TEST
 
-START_TEST(one_is_left_and_comes_to_renew)
+TEST(one_is_left_and_comes_to_renew)
 {
     steady_group(1, 5);
     for (int i = 1; i < 5; i++) {
@@ -501,9 +497,8 @@ START_TEST(one_is_left_and_comes_to_renew)
     run_for(SECONDS(200));
     ck_assert_double_eq(tagged_share(1), 1);
 }
-END_TEST
 
-START_TEST(j3_the_holder_loses_its_link_and_comes_back)
+TEST(j3_the_holder_loses_its_link_and_comes_back)
 {
     set_latency(0.5);
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -519,9 +514,10 @@ START_TEST(j3_the_holder_loses_its_link_and_comes_back)
         ck_no_violation("the link is back");
     }
 }
-END_TEST
 
 // --- H: hints ----------------------------------------------------------------------------------
+
+CASE("H: hints");
 
 static void set_hints(double share_of_gap)
 {
@@ -537,7 +533,7 @@ static const struct {
 } hint_latencies[] = {{0, 0}, {0.05, 0}, {0.5, 0}, {0.9, 1}};
 
 // The next node speaks when the first hint has come, and holds a gap later.
-START_TEST(h2_a_holder_that_dies_is_followed_at_once)
+TEST(h2_a_holder_that_dies_is_followed_at_once, .loops = COUNT(hint_latencies))
 {
     set_latency(0.5);
     set_hints(hint_latencies[_i].latency);
@@ -552,9 +548,8 @@ START_TEST(h2_a_holder_that_dies_is_followed_at_once)
         ck_no_violation("the holder died");
     }
 }
-END_TEST
 
-START_TEST(h2_so_is_one_that_stops_in_order)
+TEST(h2_so_is_one_that_stops_in_order)
 {
     set_latency(0.5);
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -569,9 +564,8 @@ START_TEST(h2_so_is_one_that_stops_in_order)
         }
     }
 }
-END_TEST
 
-START_TEST(h1_hints_that_are_lost_only_cost_time)
+TEST(h1_hints_that_are_lost_only_cost_time)
 {
     set_latency(0.5);
     set_hints(0.05);
@@ -585,9 +579,8 @@ START_TEST(h1_hints_that_are_lost_only_cost_time)
         ck_assert_uint_eq(events_of_all(EVENT_LEAVE), 0);
     }
 }
-END_TEST
 
-START_TEST(h1_who_is_silent_is_noticed_later_and_finds_its_link_lost)
+TEST(h1_who_is_silent_is_noticed_later_and_finds_its_link_lost)
 {
     set_hints(0.05);
     steady_group(1, 3);
@@ -604,9 +597,8 @@ START_TEST(h1_who_is_silent_is_noticed_later_and_finds_its_link_lost)
     run_for(SECONDS(100));
     ck_no_violation("thawed");
 }
-END_TEST
 
-START_TEST(h1_a_newcomer_is_told_who_is_there)
+TEST(h1_a_newcomer_is_told_who_is_there)
 {
     set_hints(0.05);
     steady_group(1, 3);
@@ -614,9 +606,8 @@ START_TEST(h1_a_newcomer_is_told_who_is_there)
     run_for(gaps_ns(0.05));
     ck_assert_uint_eq(events_of(3, EVENT_JOIN), 3);
 }
-END_TEST
 
-START_TEST(h1_a_hint_that_is_false_is_only_for_those_that_get_it)
+TEST(h1_a_hint_that_is_false_is_only_for_those_that_get_it)
 {
     set_latency(0.5);
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -631,9 +622,8 @@ START_TEST(h1_a_hint_that_is_false_is_only_for_those_that_get_it)
         ck_assert_uint_eq(events_of_all(EVENT_JOIN), 1);
     }
 }
-END_TEST
 
-START_TEST(h2_a_holder_gives_its_turn_to_another)
+TEST(h2_a_holder_gives_its_turn_to_another)
 {
     set_latency(0.5);
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -644,13 +634,14 @@ START_TEST(h2_a_holder_gives_its_turn_to_another)
         ck_no_violation("the turn was given away");
     }
 }
-END_TEST
 
 // --- I6: frozen --------------------------------------------------------------------------------
 
+CASE("I6: frozen");
+
 static const double freezes[] = {0.5, 3, 9, 12, 40, 300};
 
-START_TEST(i6_a_holder_that_freezes_is_replaced_and_harms_nobody)
+TEST(i6_a_holder_that_freezes_is_replaced_and_harms_nobody, .loops = COUNT(freezes))
 {
     set_latency(0.5);
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -665,9 +656,8 @@ START_TEST(i6_a_holder_that_freezes_is_replaced_and_harms_nobody)
         ck_assert_int_le(watcher.counts.longest_pause_ns, cycle_ns() + gaps_ns(3.7));
     }
 }
-END_TEST
 
-START_TEST(i6_all_freeze_and_wake_together)
+TEST(i6_all_freeze_and_wake_together)
 {
     set_latency(0.5);
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -685,9 +675,10 @@ START_TEST(i6_all_freeze_and_wake_together)
         ck_no_violation("all thawed");
     }
 }
-END_TEST
 
 // --- I4: islands -------------------------------------------------------------------------------
+
+CASE("I4: islands");
 
 // Nodes 0, 2, 4 on one island, 1, 3, 5 on the other.
 static void split(void)
@@ -711,7 +702,7 @@ static uint64_t events_of_side(int side, enum event_type type)
     return events_of(side, type) + events_of(side + 2, type) + events_of(side + 4, type);
 }
 
-START_TEST(i4_each_island_has_its_own_turns)
+TEST(i4_each_island_has_its_own_turns)
 {
     set_latency(0.5);
     for (config.seed = 1; config.seed <= 20; config.seed++) {
@@ -722,11 +713,10 @@ START_TEST(i4_each_island_has_its_own_turns)
         ck_no_violation("split");
     }
 }
-END_TEST
 
 static const double meetings[] = {0, 0.5}; // latencies, in gaps
 
-START_TEST(i4_islands_that_meet_are_one_again_and_both_report_it)
+TEST(i4_islands_that_meet_are_one_again_and_both_report_it, .loops = COUNT(meetings))
 {
     set_latency(meetings[_i]);
     for (config.seed = 1; config.seed <= 20; config.seed++) {
@@ -742,9 +732,10 @@ START_TEST(i4_islands_that_meet_are_one_again_and_both_report_it)
         ck_assert_int_le(watcher.counts.longest_pause_ns, cycle_ns() + gaps_ns(3.7));
     }
 }
-END_TEST
 
 // --- I7: floods --------------------------------------------------------------------------------
+
+CASE("I7: floods");
 
 static void inject_init(int number)
 {
@@ -767,7 +758,7 @@ static void inject_ring(int number)
 
 static void (*const floods[])(int) = {inject_init, inject_ring};
 
-START_TEST(i7_a_flood_of_names_changes_nothing)
+TEST(i7_a_flood_of_names_changes_nothing, .loops = COUNT(floods))
 {
     set_latency(0.5);
     steady_group(1, 5);
@@ -782,16 +773,17 @@ START_TEST(i7_a_flood_of_names_changes_nothing)
     ck_assert_int_le(watcher.counts.longest_pause_ns, cycle_ns() + gaps_ns(3.7));
     ck_no_violation("flooded");
 }
-END_TEST
 
 // --- I8: a bad network -------------------------------------------------------------------------
+
+CASE("I8: a bad network");
 
 static const struct {
     double loss, overlap; // at most so much of the time
     int count;
 } losses[] = {{0.01, 0.0015, 5}, {0.01, 0.0015, 20}, {0.05, 0.01, 5}, {0.05, 0.01, 20}};
 
-START_TEST(i8_lost_messages_do_little_harm)
+TEST(i8_lost_messages_do_little_harm, .loops = COUNT(losses))
 {
     config.loss = losses[_i].loss;
     set_latency(0.5);
@@ -802,9 +794,10 @@ START_TEST(i8_lost_messages_do_little_harm)
     ck_no_violation("loss");             // two are tagged for a cycle at most
     ck_assert_uint_gt(counts->hists, 0); // it was felt
 }
-END_TEST
 
 // --- I1: trouble ---------------------------------------------------------------------------------
+
+CASE("I1: trouble");
 
 static uint64_t trouble; // where its random sequence stands
 
@@ -844,7 +837,7 @@ static int begin_any(uint64_t seed)
     return count;
 }
 
-START_TEST(i1_no_trouble_of_single_nodes_makes_two_holders)
+TEST(i1_no_trouble_of_single_nodes_makes_two_holders)
 {
     for (uint64_t seed = 1; seed <= 1000; seed++) {
         bool alive[8] = {true, true, true, true, true, true, true, true};
@@ -857,9 +850,10 @@ START_TEST(i1_no_trouble_of_single_nodes_makes_two_holders)
         ck_no_violation("troubled");
     }
 }
-END_TEST
 
 // --- I9: the same again ------------------------------------------------------------------------
+
+CASE("I9: the same again");
 
 static void trace_of(uint64_t seed, char hex[TRACE_HASH_HEX])
 {
@@ -871,7 +865,7 @@ static void trace_of(uint64_t seed, char hex[TRACE_HASH_HEX])
     trace_hash(watcher.trace, hex);
 }
 
-START_TEST(i9_one_seed_has_one_trace)
+TEST(i9_one_seed_has_one_trace)
 {
     char seven[TRACE_HASH_HEX], again[TRACE_HASH_HEX], eight[TRACE_HASH_HEX];
     trace_of(7, seven);
@@ -879,121 +873,4 @@ START_TEST(i9_one_seed_has_one_trace)
     trace_of(8, eight);
     ck_assert_str_eq(seven, again);
     ck_assert_str_ne(seven, eight);
-}
-END_TEST
-
-// --- The suite ----------------------------------------------------------------------------------
-
-#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 60); // under sanitizers and valgrind
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_steady_groups(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "Steady groups");
-    tcase_add_loop_test(tcase, i11_everybody_has_a_turn, 0, COUNT(groups));
-    tcase_add_loop_test(tcase, i3_one_beacon_a_slot, 0, COUNT(groups));
-    tcase_add_loop_test(tcase, i2_the_next_is_tagged_one_latency_after_the_last, 0, COUNT(groups));
-    tcase_add_test(tcase, d2_a_lone_node_is_tagged_without_a_pause);
-}
-
-static void add_starting(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "Starting");
-    tcase_add_test(tcase, j1_all_that_start_together_agree);
-    tcase_add_test(tcase, j1_a_newcomer_does_not_cut_the_slot);
-    tcase_add_test(tcase, who_has_no_value_never_leads_until_it_has_one);
-    tcase_add_test(tcase, j2_a_disabled_node_is_passed_over);
-    tcase_add_test(tcase, v1_new_parameters_reach_everybody);
-    tcase_add_loop_test(tcase, v1_a_newcomer_of_other_parameters_agrees_with_the_group, 0,
-                        COUNT(newcomers));
-    tcase_add_test(tcase, a_deaf_node_is_heard_and_hears_nobody);
-}
-
-static void add_deaths(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "Deaths");
-    tcase_add_loop_test(tcase, i2_the_holder_dies_and_the_next_takes_over, 0, COUNT(sizes));
-    tcase_add_test(tcase, i2_the_whole_ring_dies_and_an_outsider_takes_over);
-    tcase_add_test(tcase, one_is_left_and_comes_to_renew);
-    tcase_add_test(tcase, j3_the_holder_loses_its_link_and_comes_back);
-}
-
-static void add_h_hints(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H: hints");
-    tcase_add_loop_test(tcase, h2_a_holder_that_dies_is_followed_at_once, 0, COUNT(hint_latencies));
-    tcase_add_test(tcase, h2_so_is_one_that_stops_in_order);
-    tcase_add_test(tcase, h1_hints_that_are_lost_only_cost_time);
-    tcase_add_test(tcase, h1_who_is_silent_is_noticed_later_and_finds_its_link_lost);
-    tcase_add_test(tcase, h1_a_newcomer_is_told_who_is_there);
-    tcase_add_test(tcase, h1_a_hint_that_is_false_is_only_for_those_that_get_it);
-    tcase_add_test(tcase, h2_a_holder_gives_its_turn_to_another);
-}
-
-static void add_i6_frozen(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "I6: frozen");
-    tcase_add_loop_test(tcase, i6_a_holder_that_freezes_is_replaced_and_harms_nobody, 0,
-                        COUNT(freezes));
-    tcase_add_test(tcase, i6_all_freeze_and_wake_together);
-}
-
-static void add_i4_islands(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "I4: islands");
-    tcase_add_test(tcase, i4_each_island_has_its_own_turns);
-    tcase_add_loop_test(tcase, i4_islands_that_meet_are_one_again_and_both_report_it, 0,
-                        COUNT(meetings));
-}
-
-static void add_i7_floods(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "I7: floods");
-    tcase_add_loop_test(tcase, i7_a_flood_of_names_changes_nothing, 0, COUNT(floods));
-}
-
-static void add_i8_a_bad_network(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "I8: a bad network");
-    tcase_add_loop_test(tcase, i8_lost_messages_do_little_harm, 0, COUNT(losses));
-}
-
-static void add_i1_trouble(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "I1: trouble");
-    tcase_add_test(tcase, i1_no_trouble_of_single_nodes_makes_two_holders);
-}
-
-static void add_i9_the_same_again(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "I9: the same again");
-    tcase_add_test(tcase, i9_one_seed_has_one_trace);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("world");
-    add_steady_groups(suite);
-    add_starting(suite);
-    add_deaths(suite);
-    add_h_hints(suite);
-    add_i6_frozen(suite);
-    add_i4_islands(suite);
-    add_i7_floods(suite);
-    add_i8_a_bad_network(suite);
-    add_i1_trouble(suite);
-    add_i9_the_same_again(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
