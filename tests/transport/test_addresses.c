@@ -2,6 +2,7 @@
 // Tests the addresses that a node announces, through the public face of the library alone. A change
 // is announced at once, and the node stays the same member.
 #include "asyncactor/actor.h"
+#include "harness/test.h"
 #include "host.h"
 #include "network.h"
 
@@ -106,7 +107,10 @@ static bool knows_ip(const char *address)
         }                                                                    \
     } while (0)
 
-START_TEST(changes_are_announced_at_once)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
+CASE("addresses");
+
+TEST(changes_are_announced_at_once)
 {
     RUN_LINKS_UNTIL(joins == NODES && knows("10.77.0.1") && knows("fd77::1"));
     ck_assert(!knows("127.0.0.1"));
@@ -119,11 +123,10 @@ START_TEST(changes_are_announced_at_once)
     ck_assert_int_eq(joins, NODES);
     ck_assert_int_eq(leaves, 0);
 }
-END_TEST
 
 // Of two interfaces none is better than the other before a default route says so. No message about
 // an address or a link tells of a route.
-START_TEST(the_address_is_that_of_the_default_route)
+TEST(the_address_is_that_of_the_default_route)
 {
     char about[ABOUT_BYTES];
     RUN_LINKS_UNTIL(joins == NODES && knows("10.77.0.1"));
@@ -135,10 +138,12 @@ START_TEST(the_address_is_that_of_the_default_route)
     RUN_LINKS_UNTIL(knows_ip("10.77.0.1"));
     ck_assert_int_eq(joins, NODES);
 }
-END_TEST
+
+FIXTURE(.set_up = choose_interface, .tear_down = tear_down, .timeout_s = 60);
+CASE("interface");
 
 // One that comes later counts as well.
-START_TEST(an_interface_may_be_chosen)
+TEST(an_interface_may_be_chosen)
 {
     RUN_LINKS_UNTIL(joins == NODES && knows_ip("10.78.0.1"));
     network_run("ip address del 10.78.0.1/24 dev eth1");
@@ -146,10 +151,12 @@ START_TEST(an_interface_may_be_chosen)
     network_run("ip address add 10.79.0.1/24 dev eth1");
     RUN_LINKS_UNTIL(knows_ip("10.79.0.1"));
 }
-END_TEST
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
+CASE("addresses");
 
 // The kernel has dropped news that nobody read.
-START_TEST(more_changes_than_wait_are_no_end_of_them)
+TEST(more_changes_than_wait_are_no_end_of_them)
 {
     RUN_LINKS_UNTIL(joins == NODES && knows("10.77.0.1"));
     network_run("for i in $(seq 1000); do for what in add del; do "
@@ -159,27 +166,9 @@ START_TEST(more_changes_than_wait_are_no_end_of_them)
     network_run("ip address add 10.99.0.1/24 dev eth0");
     RUN_LINKS_UNTIL(knows("10.99.0.1"));
 }
-END_TEST
 
 int main(void)
 {
     network_need();
-    Suite *suite = suite_create("addresses");
-    TCase *tests = tcase_create("addresses");
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, changes_are_announced_at_once);
-    tcase_add_test(tests, the_address_is_that_of_the_default_route);
-    tcase_add_test(tests, more_changes_than_wait_are_no_end_of_them);
-    suite_add_tcase(suite, tests);
-    TCase *others = tcase_create("interface");
-    tcase_set_timeout(others, 60);
-    tcase_add_checked_fixture(others, choose_interface, tear_down);
-    tcase_add_test(others, an_interface_may_be_chosen);
-    suite_add_tcase(suite, others);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return test_run("addresses");
 }

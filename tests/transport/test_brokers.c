@@ -6,6 +6,7 @@
 #include "base/os/endpoint.h"
 #include "certificate.h"
 #include "fake_broker.h"
+#include "harness/test.h"
 #include "host.h"
 #include "mosquitto.h"
 #include "process.h"
@@ -19,6 +20,8 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+
+#define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
 
 static struct host a;
 static struct fake_broker fake;
@@ -109,7 +112,10 @@ static void settle(void)
 
 // --- Versions ------------------------------------------------------------------------------------
 
-START_TEST(a_broker_that_does_not_answer_mqtt_5_is_asked_in_3_1_1)
+FIXTURE(.set_up = setup_fake, .tear_down = teardown_fake, .timeout_s = 120);
+CASE("asking");
+
+TEST(a_broker_that_does_not_answer_mqtt_5_is_asked_in_3_1_1, .loops = 2)
 {
     fake.connack5_len = 0; // closes,
     fake.is_mute5 = _i;    // or is silent
@@ -123,9 +129,8 @@ START_TEST(a_broker_that_does_not_answer_mqtt_5_is_asked_in_3_1_1)
     ck_assert_int_eq(fake.connections, 3); // it is remembered
     ck_assert_int_eq(fake.versions[2], 4);
 }
-END_TEST
 
-START_TEST(one_that_answers_neither_is_told_as_down)
+TEST(one_that_answers_neither_is_told_as_down)
 {
     fake.connack5_len = fake.connack4_len = 0;
     host_open(&a);
@@ -135,7 +140,6 @@ START_TEST(one_that_answers_neither_is_told_as_down)
     fake.connack5_len = 5;
     RUN_UNTIL(a.is_up, SOON_MS);
 }
-END_TEST
 
 static void announce_to(enum fake_presences presences)
 {
@@ -155,16 +159,15 @@ static void assert_link_stays(void)
     ck_assert_int_eq(fake.connections, connections);
 }
 
-START_TEST(a_broker_that_withholds_presences_is_asked_in_3_1_1)
+TEST(a_broker_that_withholds_presences_is_asked_in_3_1_1)
 {
     announce_to(FAKE_UNRETAINED5);
     RUN_UNTIL(a.ups == 2, SOON_MS);
     ck_assert_int_eq(fake.versions[1], 4);
     ck_assert(contains(a.reasons, "does not forward presence messages over MQTT 5"));
 }
-END_TEST
 
-START_TEST(a_refused_3_1_1_is_not_tried_for_presences_again)
+TEST(a_refused_3_1_1_is_not_tried_for_presences_again)
 {
     fake.connack4[3] = 1; // not this version
     announce_to(FAKE_UNRETAINED5);
@@ -172,15 +175,13 @@ START_TEST(a_refused_3_1_1_is_not_tried_for_presences_again)
     ck_assert_int_eq(fake.versions[2], 5);
     assert_link_stays();
 }
-END_TEST
 
 // The second user may read no presence at all: another version would not help.
-START_TEST(presences_give_no_other_reason_to_leave_mqtt_5)
+TEST(presences_give_no_other_reason_to_leave_mqtt_5, .loops = 2)
 {
     announce_to(_i == 0 ? FAKE_ALL : FAKE_NONE);
     assert_link_stays();
 }
-END_TEST
 
 // --- Wills ---------------------------------------------------------------------------------------
 
@@ -195,7 +196,7 @@ static const struct {
     {1, 4, 4, -1, "the broker accepts no will"},
 };
 
-START_TEST(a_will_that_is_refused_is_given_up)
+TEST(a_will_that_is_refused_is_given_up, .loops = COUNT(wills))
 {
     fake.will_max = wills[_i].refused;
     fake.connack5_len = wills[_i].version == 5 ? 5 : 0;
@@ -209,21 +210,21 @@ START_TEST(a_will_that_is_refused_is_given_up)
     RUN_UNTIL(a.ups == 2, SOON_MS);
     ck_assert_int_eq(fake.connections, connections + 1); // it is remembered
 }
-END_TEST
 
 // A broker that has no way to say so closes the connection.
-START_TEST(a_will_may_be_what_a_connection_is_closed_for)
+TEST(a_will_may_be_what_a_connection_is_closed_for)
 {
     fake.will_max = 9;
     fake.closes_for_will = true;
     come_up();
     ck_assert_int_eq(fake.wills[fake.connections - 1], -1);
 }
-END_TEST
 
 // --- Limits --------------------------------------------------------------------------------------
 
-START_TEST(no_packet_is_larger_than_the_broker_allows)
+CASE("limits");
+
+TEST(no_packet_is_larger_than_the_broker_allows)
 {
     char text[300] = "";
     allow("\x27\0\0\x01\0", 5); // Maximum Packet Size: 256
@@ -239,9 +240,8 @@ START_TEST(no_packet_is_larger_than_the_broker_allows)
     ck_assert_uint_gt(fake.largest, 250);
     ck_assert_int_eq(a.downs, 0);
 }
-END_TEST
 
-START_TEST(a_limit_that_is_not_told_is_found_out)
+TEST(a_limit_that_is_not_told_is_found_out)
 {
     char text[600] = "";
     fake.payload_max = 200;
@@ -255,9 +255,8 @@ START_TEST(a_limit_that_is_not_told_is_found_out)
     settle();
     ck_assert_int_eq(a.downs, 2);
 }
-END_TEST
 
-START_TEST(one_that_ends_the_connection_for_a_retained_message_gets_no_other)
+TEST(one_that_ends_the_connection_for_a_retained_message_gets_no_other)
 {
     fake.ends_for_retained = true;
     come_up();
@@ -266,9 +265,8 @@ START_TEST(one_that_ends_the_connection_for_a_retained_message_gets_no_other)
     settle();
     ck_assert_int_eq(fake.retained, 1);
 }
-END_TEST
 
-START_TEST(nothing_is_retained_where_that_is_refused)
+TEST(nothing_is_retained_where_that_is_refused)
 {
     allow("\x25\0", 2); // Retain Available: no
     come_up();
@@ -278,9 +276,8 @@ START_TEST(nothing_is_retained_where_that_is_refused)
     settle();
     ck_assert_int_eq(fake.retained, 0);
 }
-END_TEST
 
-START_TEST(a_broker_without_qos_1_is_not_sent_any)
+TEST(a_broker_without_qos_1_is_not_sent_any)
 {
     allow("\x24\0", 2); // Maximum QoS: 0
     come_up();
@@ -290,9 +287,8 @@ START_TEST(a_broker_without_qos_1_is_not_sent_any)
     hosts_run_for(2500);
     ck_assert_int_eq(a.downs, 0);
 }
-END_TEST
 
-START_TEST(one_publish_at_a_time_is_enough)
+TEST(one_publish_at_a_time_is_enough)
 {
     allow("\x21\0\x01", 3); // Receive Maximum: 1
     come_up();
@@ -301,9 +297,8 @@ START_TEST(one_publish_at_a_time_is_enough)
     }
     settle();
 }
-END_TEST
 
-START_TEST(the_host_learns_of_the_brokers_keepalive)
+TEST(the_host_learns_of_the_brokers_keepalive)
 {
     a.config.keepalive_ns = 60 * INT64_C(1000000000);
     allow("\x13\0\x0a", 3); // Server Keep Alive: 10 s
@@ -311,11 +306,12 @@ START_TEST(the_host_learns_of_the_brokers_keepalive)
     ck_assert_int_eq(transport_mqtt.keepalive_ns(a.transport), INT64_C(10000000000));
     ck_assert_int_eq(fake.keepalives[1], 10);
 }
-END_TEST
 
 // --- Requests without an answer ------------------------------------------------------------------
 
-START_TEST(a_proof_comes_though_unsubscribing_is_not_answered)
+CASE("answers");
+
+TEST(a_proof_comes_though_unsubscribing_is_not_answered)
 {
     fake.is_mute_unsub = true;
     come_up();
@@ -324,10 +320,9 @@ START_TEST(a_proof_comes_though_unsubscribing_is_not_answered)
     }
     ck_assert_int_eq(a.downs, 0);
 }
-END_TEST
 
 // The host asks again a quarter of the keepalive later.
-START_TEST(a_proof_that_is_not_answered_is_replaced)
+TEST(a_proof_that_is_not_answered_is_replaced, .loops = 2)
 {
     come_up();
     settle();
@@ -341,10 +336,9 @@ START_TEST(a_proof_that_is_not_answered_is_replaced)
     }
     RUN_UNTIL(a.proved_ns >= asked_ns, SOON_MS);
 }
-END_TEST
 
 // A broker may say nothing to what a user must not publish.
-START_TEST(a_topic_that_is_not_confirmed_holds_up_no_other)
+TEST(a_topic_that_is_not_confirmed_holds_up_no_other)
 {
     fake.mute_topic = "actor/g/event";
     come_up();
@@ -355,10 +349,9 @@ START_TEST(a_topic_that_is_not_confirmed_holds_up_no_other)
     settle();
     ck_assert_int_eq(a.downs, 0);
 }
-END_TEST
 
 // Those give their places back: 10 s later, as others may be slow.
-START_TEST(publishes_that_are_not_confirmed_hold_up_nobody)
+TEST(publishes_that_are_not_confirmed_hold_up_nobody)
 {
     fake.is_mute_pub = true;
     come_up();
@@ -370,10 +363,9 @@ START_TEST(publishes_that_are_not_confirmed_hold_up_nobody)
     RUN_UNTIL(a.proved_ns >= last_ns, 45000); // it has come back
     ck_assert(contains(a.logs, "the broker did not acknowledge a request for "));
 }
-END_TEST
 
 // The user's rights were taken back, and the broker does not say so.
-START_TEST(a_group_that_falls_silent_is_told_as_down)
+TEST(a_group_that_falls_silent_is_told_as_down)
 {
     come_up();
     fake.mute_topic = fake.withheld = "actor/g";
@@ -385,9 +377,10 @@ START_TEST(a_group_that_falls_silent_is_told_as_down)
     ck_assert_msg(a.downs > 0, "not in time: the link stays up");
     ck_assert(contains(a.reasons, "accepts messages on actor/g but does not deliver them"));
 }
-END_TEST
 
 // --- Those who are thrown off --------------------------------------------------------------------
+
+CASE("thrown off");
 
 static void throw_off(struct host *host)
 {
@@ -395,7 +388,7 @@ static void throw_off(struct host *host)
     fake_broker_send(&fake, (const unsigned char[]){0xe0, 2, 0x8e, 0}, 4); // Session taken over
 }
 
-START_TEST(one_that_is_thrown_off_waits_longer_each_time)
+TEST(one_that_is_thrown_off_waits_longer_each_time)
 {
     a.in_up = throw_off;
     host_open(&a);
@@ -404,28 +397,25 @@ START_TEST(one_that_is_thrown_off_waits_longer_each_time)
     ck_assert_int_le(fake.connections, 9); // 0.1 s, doubled each time
     ck_assert(contains(a.logs, "Likely cause: another client connects with the same identifier"));
 }
-END_TEST
 
-START_TEST(the_client_identifier_may_be_chosen)
+TEST(the_client_identifier_may_be_chosen)
 {
     a.config.client_id = "device-7";
     a.in_up = throw_off;
     host_open(&a);
     RUN_UNTIL(contains(a.logs, "(device-7)"), SOON_MS);
 }
-END_TEST
 
 // --- Names with several addresses ----------------------------------------------------------------
 
 static const char *const names[] = {"dead.localhost", "dead.dead.localhost"};
 
-START_TEST(all_addresses_of_a_name_are_tried)
+TEST(all_addresses_of_a_name_are_tried, .loops = COUNT(names))
 {
     a.config.address = names[_i];
     come_up();
     ck_assert_int_eq(a.downs, 0);
 }
-END_TEST
 
 // --- Real brokers --------------------------------------------------------------------------------
 
@@ -445,8 +435,11 @@ static void teardown_real(void)
     mosquitto_remove(&broker);
 }
 
+FIXTURE(.set_up = setup_real, .tear_down = teardown_real, .timeout_s = 120);
+CASE("real ones");
+
 // The library would answer the broker for ever.
-START_TEST(a_program_that_hangs_loses_its_link)
+TEST(a_program_that_hangs_loses_its_link)
 {
     struct host b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -471,7 +464,6 @@ START_TEST(a_program_that_hangs_loses_its_link)
     RUN_UNTIL(a.is_up, SOON_MS);
     host_stop(&b);
 }
-END_TEST
 
 // Mosquitto ends when it has no other listener.
 static const char *websockets(void)
@@ -483,14 +475,13 @@ static const char *websockets(void)
     return lines;
 }
 
-START_TEST(a_websocket_will_do)
+TEST(a_websocket_will_do)
 {
     mosquitto_run(&broker, websockets());
     a.config.scheme = "ws";
     come_up();
     settle();
 }
-END_TEST
 
 // --- TLS -----------------------------------------------------------------------------------------
 
@@ -525,7 +516,7 @@ static const struct {
      "TLS: the broker requires a client certificate, and this node has none\n"},
 };
 
-START_TEST(each_fault_of_tls_has_its_name)
+TEST(each_fault_of_tls_has_its_name, .loops = COUNT(faults))
 {
     run_with_tls(faults[_i].from, faults[_i].until, faults[_i].is_trusted, faults[_i].lines);
     a.config.address = faults[_i].host;
@@ -533,9 +524,8 @@ START_TEST(each_fault_of_tls_has_its_name)
     RUN_UNTIL(a.downs == 1, SOON_MS);
     ck_assert_msg(contains(a.reasons, faults[_i].reason), "%s", a.reasons);
 }
-END_TEST
 
-START_TEST(a_port_without_tls_is_told)
+TEST(a_port_without_tls_is_told)
 {
     mosquitto_run(&broker, "allow_anonymous true\n");
     setenv("SSL_CERT_FILE", "/dev/null", 1); // a busy machine needs seconds to load its own CAs
@@ -544,9 +534,8 @@ START_TEST(a_port_without_tls_is_told)
     RUN_UNTIL(a.downs == 1, 15000);
     ck_assert_msg(contains(a.reasons, "the server does not speak TLS\n"), "%s", a.reasons);
 }
-END_TEST
 
-START_TEST(a_websocket_may_have_tls_and_a_protocol_be_named)
+TEST(a_websocket_may_have_tls_and_a_protocol_be_named, .loops = 2)
 {
     static const struct actor_transport_option options[] = {{"alpn", "mqtt"}, {NULL, NULL}};
     run_with_tls(-1, 1, true, _i ? websockets() : "");
@@ -555,9 +544,10 @@ START_TEST(a_websocket_may_have_tls_and_a_protocol_be_named)
     come_up();
     settle();
 }
-END_TEST
 
 // --- Two links in one process --------------------------------------------------------------------
+
+CASE("two links");
 
 static const char *const schemes[] = {"mqtt", "ws", "mqtts", "wss"};
 
@@ -582,16 +572,15 @@ static void open_other_link(struct host *other)
 }
 
 // Without this lookup, the count in the next test would prove nothing.
-START_TEST(single_tls_link_lets_paho_resolve_the_name)
+TEST(single_tls_link_lets_paho_resolve_the_name)
 {
     run_for_scheme("mqtts");
     come_up();
     ck_assert_int_gt(paho_lookups, 0);
 }
-END_TEST
 
 // A lookup in Paho's thread stalls every link for as long as the name server takes.
-START_TEST(paho_resolves_no_name_beside_another_link)
+TEST(paho_resolves_no_name_beside_another_link, .loops = COUNT(schemes))
 {
     static const char packet[4096];
     struct host other;
@@ -609,9 +598,8 @@ START_TEST(paho_resolves_no_name_beside_another_link)
     ck_assert_int_eq(paho_lookups, 0);
     host_stop(&other);
 }
-END_TEST
 
-START_TEST(tls_verifies_the_name_beside_another_link)
+TEST(tls_verifies_the_name_beside_another_link, .first = 2, .loops = COUNT(schemes) - 2)
 {
     struct host other;
     run_for_scheme(schemes[_i]);
@@ -623,9 +611,10 @@ START_TEST(tls_verifies_the_name_beside_another_link)
     ck_assert_int_eq(paho_lookups, 0);
     host_stop(&other);
 }
-END_TEST
 
-START_TEST(tls_tries_all_addresses_and_verifies_the_name)
+CASE("addresses");
+
+TEST(tls_tries_all_addresses_and_verifies_the_name, .first = 2, .loops = COUNT(schemes) - 2)
 {
     has_dead_address = true;
     run_for_scheme(schemes[_i]);
@@ -641,65 +630,9 @@ START_TEST(tls_tries_all_addresses_and_verifies_the_name)
     RUN_UNTIL(contains(a.reasons, "the certificate is for another name"), 2 * SOON_MS);
     ck_assert_int_eq(a.ups, 0);
 }
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name, void (*before)(void), void (*after)(void))
-{
-    TCase *tests = tcase_create(name);
-    tcase_set_timeout(tests, 120);
-    tcase_add_checked_fixture(tests, before, after);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
-
-#define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
 
 int main(void)
 {
     skip_without("mosquitto");
-    Suite *suite = suite_create("brokers");
-    TCase *tests = add_case(suite, "asking", setup_fake, teardown_fake);
-    tcase_add_loop_test(tests, a_broker_that_does_not_answer_mqtt_5_is_asked_in_3_1_1, 0, 2);
-    tcase_add_test(tests, one_that_answers_neither_is_told_as_down);
-    tcase_add_test(tests, a_broker_that_withholds_presences_is_asked_in_3_1_1);
-    tcase_add_test(tests, a_refused_3_1_1_is_not_tried_for_presences_again);
-    tcase_add_loop_test(tests, presences_give_no_other_reason_to_leave_mqtt_5, 0, 2);
-    tcase_add_loop_test(tests, a_will_that_is_refused_is_given_up, 0, COUNT(wills));
-    tcase_add_test(tests, a_will_may_be_what_a_connection_is_closed_for);
-    tests = add_case(suite, "limits", setup_fake, teardown_fake);
-    tcase_add_test(tests, no_packet_is_larger_than_the_broker_allows);
-    tcase_add_test(tests, a_limit_that_is_not_told_is_found_out);
-    tcase_add_test(tests, one_that_ends_the_connection_for_a_retained_message_gets_no_other);
-    tcase_add_test(tests, nothing_is_retained_where_that_is_refused);
-    tcase_add_test(tests, a_broker_without_qos_1_is_not_sent_any);
-    tcase_add_test(tests, one_publish_at_a_time_is_enough);
-    tcase_add_test(tests, the_host_learns_of_the_brokers_keepalive);
-    tests = add_case(suite, "answers", setup_fake, teardown_fake);
-    tcase_add_test(tests, a_proof_comes_though_unsubscribing_is_not_answered);
-    tcase_add_loop_test(tests, a_proof_that_is_not_answered_is_replaced, 0, 2);
-    tcase_add_test(tests, a_topic_that_is_not_confirmed_holds_up_no_other);
-    tcase_add_test(tests, publishes_that_are_not_confirmed_hold_up_nobody);
-    tcase_add_test(tests, a_group_that_falls_silent_is_told_as_down);
-    tests = add_case(suite, "thrown off", setup_fake, teardown_fake);
-    tcase_add_test(tests, one_that_is_thrown_off_waits_longer_each_time);
-    tcase_add_test(tests, the_client_identifier_may_be_chosen);
-    tcase_add_loop_test(tests, all_addresses_of_a_name_are_tried, 0, COUNT(names));
-    tests = add_case(suite, "real ones", setup_real, teardown_real);
-    tcase_add_test(tests, a_program_that_hangs_loses_its_link);
-    tcase_add_test(tests, a_websocket_will_do);
-    tcase_add_loop_test(tests, each_fault_of_tls_has_its_name, 0, COUNT(faults));
-    tcase_add_test(tests, a_port_without_tls_is_told);
-    tcase_add_loop_test(tests, a_websocket_may_have_tls_and_a_protocol_be_named, 0, 2);
-    tests = add_case(suite, "two links", setup_real, teardown_real);
-    tcase_add_test(tests, single_tls_link_lets_paho_resolve_the_name);
-    tcase_add_loop_test(tests, paho_resolves_no_name_beside_another_link, 0, COUNT(schemes));
-    tcase_add_loop_test(tests, tls_verifies_the_name_beside_another_link, 2, COUNT(schemes));
-    tests = add_case(suite, "addresses", setup_real, teardown_real);
-    tcase_add_loop_test(tests, tls_tries_all_addresses_and_verifies_the_name, 2, COUNT(schemes));
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return test_run("brokers");
 }

@@ -2,13 +2,12 @@
 // A client beside a link, on a real mosquitto.
 #include "asyncactor/client.h"
 #include "base/os/clock.h"
+#include "harness/test.h"
 #include "mosquitto.h"
 
-#include <check.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -110,7 +109,10 @@ static int publish_number(const struct user *user, int number)
                                 ACTOR_PUBLISH_ACKED);
 }
 
-START_TEST(full_queue_refuses_messages_and_loses_none)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 120);
+CASE("client");
+
+TEST(full_queue_refuses_messages_and_loses_none)
 {
     int sent = 0;
     mosquitto_signal(&broker, SIGSTOP);
@@ -125,9 +127,8 @@ START_TEST(full_queue_refuses_messages_and_loses_none)
     }
     RUN(a, a.numbered == BURST && actor_client_unacked(a.client) == 0);
 }
-END_TEST
 
-START_TEST(request_is_proven_only_by_its_answer)
+TEST(request_is_proven_only_by_its_answer)
 {
     mosquitto_signal(&broker, SIGSTOP);
     int64_t asked_ns = clock_boottime_ns();
@@ -138,9 +139,8 @@ START_TEST(request_is_proven_only_by_its_answer)
     mosquitto_signal(&broker, SIGCONT);
     RUN(a, actor_client_proven(a.client) >= asked_ns && actor_link_proven(a.link) >= asked_ns);
 }
-END_TEST
 
-START_TEST(denied_and_invalid_topics_are_reported)
+TEST(denied_and_invalid_topics_are_reported)
 {
     static const char *const invalid[] = {"", "t/+", "t/#", "t/\n", "t/\xff", "t/\xef\xbf\xbf"};
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) {
@@ -151,9 +151,8 @@ START_TEST(denied_and_invalid_topics_are_reported)
     ck_assert_str_eq(a.refused, "denied");
     ck_assert_int_eq(a.counts[ACTOR_CLIENT_DOWN], 0);
 }
-END_TEST
 
-START_TEST(subscribes_again_after_a_restart)
+TEST(subscribes_again_after_a_restart)
 {
     mosquitto_kill(&broker);
     RUN(a, a.counts[ACTOR_CLIENT_DOWN] > 0);
@@ -163,9 +162,8 @@ START_TEST(subscribes_again_after_a_restart)
     publish_number(&a, 0);
     RUN(a, a.numbered == 1);
 }
-END_TEST
 
-START_TEST(filter_is_added_and_removed)
+TEST(filter_is_added_and_removed)
 {
     start(&b, "b", "t/last");
     ck_assert_int_eq(b.counts[ACTOR_CLIENT_SUBSCRIBED], 0);
@@ -178,19 +176,17 @@ START_TEST(filter_is_added_and_removed)
     RUN(b, b.len == 1);
     ck_assert_int_eq(b.numbered, 1);
 }
-END_TEST
 
-START_TEST(closing_delivers_the_queue)
+TEST(closing_delivers_the_queue)
 {
     actor_client_publish(a.client, "t/last", "x", 1, ACTOR_PUBLISH_RETAINED | ACTOR_PUBLISH_ACKED);
     stop(&a);
     start(&b, "b", "t/#");
     RUN(b, b.is_retained);
 }
-END_TEST
 
 // The loop needs at least 1.2 s for these messages, because it pauses after each batch.
-START_TEST(own_backlog_loses_no_message_and_ends_no_connection)
+TEST(own_backlog_loses_no_message_and_ends_no_connection)
 {
     start(&b, "b", NULL);
     for (int i = 0; i < BACKLOG; i++) {
@@ -206,9 +202,8 @@ START_TEST(own_backlog_loses_no_message_and_ends_no_connection)
     ck_assert_int_eq(a.counts[ACTOR_CLIENT_DOWN] + a.counts[ACTOR_CLIENT_OVERRUN], 0);
     RUN(a, !actor_client_is_behind(a.client));
 }
-END_TEST
 
-START_TEST(unread_flood_is_bounded_and_large_payload_is_omitted)
+TEST(unread_flood_is_bounded_and_large_payload_is_omitted)
 {
     static const char payload[ACTOR_CLIENT_PAYLOAD_MAX + 1];
     start(&b, "b", NULL);
@@ -222,27 +217,4 @@ START_TEST(unread_flood_is_bounded_and_large_payload_is_omitted)
     ck_assert(!a.has_payload);
     ck_assert_int_gt(a.counts[ACTOR_CLIENT_OVERRUN], 0);
     ck_assert_int_lt(a.counts[ACTOR_CLIENT_MESSAGE], FLOOD);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("client");
-    TCase *tests = tcase_create("client");
-    tcase_set_timeout(tests, 120);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, full_queue_refuses_messages_and_loses_none);
-    tcase_add_test(tests, request_is_proven_only_by_its_answer);
-    tcase_add_test(tests, denied_and_invalid_topics_are_reported);
-    tcase_add_test(tests, subscribes_again_after_a_restart);
-    tcase_add_test(tests, filter_is_added_and_removed);
-    tcase_add_test(tests, closing_delivers_the_queue);
-    tcase_add_test(tests, unread_flood_is_bounded_and_large_payload_is_omitted);
-    tcase_add_test(tests, own_backlog_loses_no_message_and_ends_no_connection);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Tests what only the local bus has (conform_local.c has the rest), in a directory of its own.
+#include "harness/test.h"
 #include "host.h"
 #include "transports/transports.h"
 
@@ -146,7 +147,10 @@ static void tear_down(void)
 
 // --- Delivery ----------------------------------------------------------------------------------
 
-START_TEST(joins_a_group_once)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 30);
+CASE("local");
+
+TEST(joins_a_group_once)
 {
     struct host n;
     start_up(&n, "g");
@@ -157,7 +161,6 @@ START_TEST(joins_a_group_once)
     ck_assert_int_eq(entries(group_path("actor.g")), 0);
     host_stop(&n);
 }
-END_TEST
 
 static void write_to(const char *path, const void *bytes, size_t len)
 {
@@ -169,7 +172,7 @@ static void write_to(const char *path, const void *bytes, size_t len)
 }
 
 // M2: the decoder must see that a packet is too long.
-START_TEST(hands_on_a_long_packet_as_too_long)
+TEST(hands_on_a_long_packet_as_too_long)
 {
     static const char bytes[8192];
     struct host n;
@@ -180,12 +183,11 @@ START_TEST(hands_on_a_long_packet_as_too_long)
     ck_assert_uint_eq(n.length, 4097);
     host_stop(&n);
 }
-END_TEST
 
 // --- Those that do not read --------------------------------------------------------------------
 
 // M3. Enough frozen readers to fill one sending socket's buffer with what they do not read.
-START_TEST(frozen_readers_cost_the_others_nothing)
+TEST(frozen_readers_cost_the_others_nothing)
 {
     enum { FROZEN = 5, MESSAGES = 600 };
     static const char bytes[4096];
@@ -214,14 +216,13 @@ START_TEST(frozen_readers_cost_the_others_nothing)
         close(frozen[i]);
     }
 }
-END_TEST
 
 static void ask_again(struct host *host, const char *group, const void *bytes, size_t len)
 {
     ck_assert_int_eq(host_send(host->data, group, bytes, len), 0);
 }
 
-START_TEST(a_flood_leaves_time_for_others)
+TEST(a_flood_leaves_time_for_others)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
@@ -236,7 +237,6 @@ START_TEST(a_flood_leaves_time_for_others)
     nodes[1].in_message = NULL;
     end_all(nodes, 2);
 }
-END_TEST
 
 // Takes part until it is killed. The loops of other hosts are the parent's.
 static void live_as_child(int ready)
@@ -274,7 +274,7 @@ static void kill_member(pid_t child)
     ck_assert(exists(path_of(bus, "actor.g", 0xdead1)));
 }
 
-START_TEST(sending_clears_away_a_dead_members_socket)
+TEST(sending_clears_away_a_dead_members_socket)
 {
     struct host n;
     start_up(&n, "g");
@@ -287,9 +287,8 @@ START_TEST(sending_clears_away_a_dead_members_socket)
     ck_assert_uint_eq(untaken, 0);
     host_stop(&n);
 }
-END_TEST
 
-START_TEST(joining_clears_away_a_dead_members_socket_and_nothing_else)
+TEST(joining_clears_away_a_dead_members_socket_and_nothing_else)
 {
     struct host nodes[2];
     char foreign[300];
@@ -306,11 +305,10 @@ START_TEST(joining_clears_away_a_dead_members_socket_and_nothing_else)
     end_all(nodes, 2);
     ck_assert_int_eq(entries(group_path("actor.g")), 1);
 }
-END_TEST
 
 // --- Directories -------------------------------------------------------------------------------
 
-START_TEST(makes_private_directories)
+TEST(makes_private_directories)
 {
     struct host n;
     mode_t old = umask(0);
@@ -322,9 +320,8 @@ START_TEST(makes_private_directories)
     host_stop(&n);
     ck_assert(!exists(path_of(bus, "actor.g", 1)));
 }
-END_TEST
 
-START_TEST(shares_what_its_owner_shares_with_a_group)
+TEST(shares_what_its_owner_shares_with_a_group)
 {
     struct host n;
     ck_assert_int_eq(mkdir(bus, 0700), 0);
@@ -334,10 +331,9 @@ START_TEST(shares_what_its_owner_shares_with_a_group)
     ck_assert_uint_eq(mode_of(path_of(bus, "actor.g", 1)), 0660);
     host_stop(&n);
 }
-END_TEST
 
 // The reason is told once, though it is tried again after 1 s and after 3 s.
-START_TEST(tells_why_it_is_down_and_comes_up_by_itself)
+TEST(tells_why_it_is_down_and_comes_up_by_itself)
 {
     struct host n;
     char dir[128], parent[64];
@@ -354,9 +350,8 @@ START_TEST(tells_why_it_is_down_and_comes_up_by_itself)
     ck_assert_int_eq(n.downs, 1);
     host_stop(&n);
 }
-END_TEST
 
-START_TEST(tells_each_new_reason)
+TEST(tells_each_new_reason)
 {
     struct host n;
     start_up(&n, "g");
@@ -367,7 +362,6 @@ START_TEST(tells_each_new_reason)
     ck_assert_ptr_nonnull(strstr(n.reasons, "is not a directory"));
     host_stop(&n);
 }
-END_TEST
 
 static void check_refused(const char *dir, const char *sentence)
 {
@@ -380,7 +374,7 @@ static void check_refused(const char *dir, const char *sentence)
     host_stop(&n);
 }
 
-START_TEST(refuses_a_directory_that_is_not_safe)
+TEST(refuses_a_directory_that_is_not_safe)
 {
     char link[64], slash[65];
     snprintf(link, sizeof link, "%s/link", top);
@@ -399,9 +393,8 @@ START_TEST(refuses_a_directory_that_is_not_safe)
     make_file(bus);
     check_refused(bus, "is not a directory");
 }
-END_TEST
 
-START_TEST(refuses_another_users_directory)
+TEST(refuses_another_users_directory)
 {
     if (geteuid() != 0) {
         return;
@@ -417,7 +410,6 @@ START_TEST(refuses_another_users_directory)
     check_refused(root, "cannot be created: Permission denied");
     ck_assert_int_eq(seteuid(0), 0);
 }
-END_TEST
 
 static const char *long_dir(size_t length)
 {
@@ -428,7 +420,7 @@ static const char *long_dir(size_t length)
     return dir;
 }
 
-START_TEST(refuses_what_has_no_room_for_a_sockets_name)
+TEST(refuses_what_has_no_room_for_a_sockets_name)
 {
     struct host n;
     char why[512];
@@ -446,9 +438,8 @@ START_TEST(refuses_what_has_no_room_for_a_sockets_name)
     ck_assert_ptr_nonnull(strstr(why, "206 bytes, but the limit is 107"));
     host_stop(&n);
 }
-END_TEST
 
-START_TEST(chooses_a_directory_by_the_environment)
+TEST(chooses_a_directory_by_the_environment)
 {
     struct host n;
     char expected[64];
@@ -459,7 +450,6 @@ START_TEST(chooses_a_directory_by_the_environment)
     ck_assert(exists(path_of(expected, "actor.g", 1)));
     host_stop(&n);
 }
-END_TEST
 
 // --- Names -------------------------------------------------------------------------------------
 
@@ -472,7 +462,7 @@ static const char longest[] = "\xc3\xa4\xc3\xb6\xc3\xbc\xc3\x9f\xc3\xa4\xc3\xb6\
 static const char *const odd_names[] = {
     "..", ".", "a/b", "../x", "%", "a%2Fb", "a b", "gw.example.org", "\x01", longest};
 
-START_TEST(takes_any_name_and_stays_in_its_directory)
+TEST(takes_any_name_and_stays_in_its_directory, .loops = 2)
 {
     enum { NAMES = sizeof odd_names / sizeof *odd_names };
     struct host nodes[2];
@@ -493,9 +483,8 @@ START_TEST(takes_any_name_and_stays_in_its_directory)
     ck_assert_int_eq(entries(top), 1);
     end_all(nodes, 2);
 }
-END_TEST
 
-START_TEST(keeps_prefixes_apart)
+TEST(keeps_prefixes_apart)
 {
     struct host nodes[2];
     prefix = "a.b";
@@ -508,7 +497,6 @@ START_TEST(keeps_prefixes_apart)
     ck_assert(exists(path_of(bus, "a.b.c", 2)));
     end_all(nodes, 2);
 }
-END_TEST
 
 // --- Changes while it runs ---------------------------------------------------------------------
 
@@ -524,7 +512,7 @@ static void check_rebuilt(struct host nodes[2], int ups_of_other)
     end_all(nodes, 2);
 }
 
-START_TEST(rebuilds_a_socket_that_was_removed)
+TEST(rebuilds_a_socket_that_was_removed)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
@@ -532,9 +520,8 @@ START_TEST(rebuilds_a_socket_that_was_removed)
     ck_assert_int_eq(unlink(path_of(bus, "actor.g", 1)), 0);
     check_rebuilt(nodes, 1);
 }
-END_TEST
 
-START_TEST(rebuilds_a_directory_that_was_removed)
+TEST(rebuilds_a_directory_that_was_removed)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
@@ -543,10 +530,9 @@ START_TEST(rebuilds_a_directory_that_was_removed)
     ck_assert(remove_tree(bus));
     check_rebuilt(nodes, 2);
 }
-END_TEST
 
 // A watch does not see that a directory above it moves; the next message does.
-START_TEST(notices_at_a_message_that_its_directory_has_moved)
+TEST(notices_at_a_message_that_its_directory_has_moved)
 {
     struct host n;
     char moved[64];
@@ -563,9 +549,8 @@ START_TEST(notices_at_a_message_that_its_directory_has_moved)
     ck_assert(exists(path_of(bus, "actor.h", 1)));
     host_stop(&n);
 }
-END_TEST
 
-START_TEST(a_group_that_cannot_be_joined_takes_the_link_down)
+TEST(a_group_that_cannot_be_joined_takes_the_link_down)
 {
     struct host n;
     start_up(&n, "g");
@@ -579,9 +564,8 @@ START_TEST(a_group_that_cannot_be_joined_takes_the_link_down)
     host_say(&n, "h", "x");
     host_stop(&n);
 }
-END_TEST
 
-START_TEST(never_takes_the_place_of_a_living_member)
+TEST(never_takes_the_place_of_a_living_member)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
@@ -596,7 +580,6 @@ START_TEST(never_takes_the_place_of_a_living_member)
     ck_assert_int_eq(nodes[0].downs, 0);
     end_all(nodes, 2);
 }
-END_TEST
 
 // --- Who is there ------------------------------------------------------------------------------
 
@@ -617,7 +600,7 @@ static int make_member(const char *group, uint64_t member, const char *name)
     return fd;
 }
 
-START_TEST(a_send_that_finds_a_dead_member_leaves_the_news_to_the_loop)
+TEST(a_send_that_finds_a_dead_member_leaves_the_news_to_the_loop)
 {
     struct host n;
     start_up(&n, "g");
@@ -629,9 +612,8 @@ START_TEST(a_send_that_finds_a_dead_member_leaves_the_news_to_the_loop)
     RUN_UNTIL(strcmp(n.peers, "+g/a {}\n-g/a \n") == 0, SOON_MS);
     host_stop(&n);
 }
-END_TEST
 
-START_TEST(a_join_leaves_it_to_the_loop_who_is_there)
+TEST(a_join_leaves_it_to_the_loop_who_is_there)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
@@ -641,7 +623,6 @@ START_TEST(a_join_leaves_it_to_the_loop_who_is_there)
     RUN_UNTIL(strcmp(nodes[0].peers, "+h/node {}\n") == 0, SOON_MS);
     end_all(nodes, 2);
 }
-END_TEST
 
 // More news than the kernel keeps for this process; each rename is two.
 static void overflow_news(const char *group)
@@ -663,7 +644,7 @@ static void overflow_news(const char *group)
     unlink(first);
 }
 
-START_TEST(finds_who_came_while_the_kernel_dropped_the_news)
+TEST(finds_who_came_while_the_kernel_dropped_the_news)
 {
     struct host n;
     start_up(&n, "g");
@@ -674,7 +655,6 @@ START_TEST(finds_who_came_while_the_kernel_dropped_the_news)
     close(fd);
     host_stop(&n);
 }
-END_TEST
 
 static void send_inside_peer(struct host *host)
 {
@@ -706,17 +686,15 @@ static void check_two_dead(void (*in_peer)(struct host *host), int told)
     host_stop(&n);
 }
 
-START_TEST(may_be_sent_to_inside_peer)
+TEST(may_be_sent_to_inside_peer)
 {
     check_two_dead(send_inside_peer, 2);
 }
-END_TEST
 
-START_TEST(may_be_left_inside_peer)
+TEST(may_be_left_inside_peer)
 {
     check_two_dead(leave_inside_peer, 1);
 }
-END_TEST
 
 // --- The end -----------------------------------------------------------------------------------
 
@@ -725,7 +703,7 @@ static void close_orderly(struct host *host)
     host_close(host, true);
 }
 
-START_TEST(may_be_closed_inside_down_and_before_the_first_news)
+TEST(may_be_closed_inside_down_and_before_the_first_news)
 {
     struct host n;
     make_file(bus);
@@ -738,9 +716,8 @@ START_TEST(may_be_closed_inside_down_and_before_the_first_news)
     host_stop(&n);
     ck_assert_int_eq(n.ups + n.downs, 0);
 }
-END_TEST
 
-START_TEST(may_be_closed_inside_peer)
+TEST(may_be_closed_inside_peer)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
@@ -753,52 +730,4 @@ START_TEST(may_be_closed_inside_peer)
     close(one);
     close(other);
     end_all(nodes, 2);
-}
-END_TEST
-
-static Suite *make_suite(void)
-{
-    Suite *suite = suite_create("local");
-    TCase *tests = tcase_create("local");
-    tcase_set_timeout(tests, 30);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, joins_a_group_once);
-    tcase_add_test(tests, hands_on_a_long_packet_as_too_long);
-    tcase_add_test(tests, frozen_readers_cost_the_others_nothing);
-    tcase_add_test(tests, a_flood_leaves_time_for_others);
-    tcase_add_test(tests, sending_clears_away_a_dead_members_socket);
-    tcase_add_test(tests, joining_clears_away_a_dead_members_socket_and_nothing_else);
-    tcase_add_test(tests, makes_private_directories);
-    tcase_add_test(tests, shares_what_its_owner_shares_with_a_group);
-    tcase_add_test(tests, tells_why_it_is_down_and_comes_up_by_itself);
-    tcase_add_test(tests, tells_each_new_reason);
-    tcase_add_test(tests, refuses_a_directory_that_is_not_safe);
-    tcase_add_test(tests, refuses_another_users_directory);
-    tcase_add_test(tests, refuses_what_has_no_room_for_a_sockets_name);
-    tcase_add_test(tests, chooses_a_directory_by_the_environment);
-    tcase_add_loop_test(tests, takes_any_name_and_stays_in_its_directory, 0, 2);
-    tcase_add_test(tests, keeps_prefixes_apart);
-    tcase_add_test(tests, rebuilds_a_socket_that_was_removed);
-    tcase_add_test(tests, rebuilds_a_directory_that_was_removed);
-    tcase_add_test(tests, notices_at_a_message_that_its_directory_has_moved);
-    tcase_add_test(tests, a_group_that_cannot_be_joined_takes_the_link_down);
-    tcase_add_test(tests, never_takes_the_place_of_a_living_member);
-    tcase_add_test(tests, a_send_that_finds_a_dead_member_leaves_the_news_to_the_loop);
-    tcase_add_test(tests, a_join_leaves_it_to_the_loop_who_is_there);
-    tcase_add_test(tests, finds_who_came_while_the_kernel_dropped_the_news);
-    tcase_add_test(tests, may_be_sent_to_inside_peer);
-    tcase_add_test(tests, may_be_left_inside_peer);
-    tcase_add_test(tests, may_be_closed_inside_down_and_before_the_first_news);
-    tcase_add_test(tests, may_be_closed_inside_peer);
-    suite_add_tcase(suite, tests);
-    return suite;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(make_suite());
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
