@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tests how the MQTT transport uses Paho: the options of its socket, a missed wake-up of Paho's
 // sender thread, and a program that has a Paho client of its own.
+#include "harness/test.h"
 #include "host.h"
 #include "mosquitto.h"
 #include "process.h"
@@ -69,7 +70,10 @@ static bool closes_on_exec(int fd)
     return (fcntl(fd, F_GETFD) & FD_CLOEXEC) != 0;
 }
 
-START_TEST(the_socket_has_no_delay_and_closes_on_exec)
+FIXTURE(.set_up = setup, .tear_down = teardown, .timeout_s = 120);
+CASE("paho");
+
+TEST(the_socket_has_no_delay_and_closes_on_exec)
 {
     struct host a;
     start_link(&a);
@@ -77,7 +81,6 @@ START_TEST(the_socket_has_no_delay_and_closes_on_exec)
     ck_assert(closes_on_exec(find_socket(-1)));
     host_stop(&a);
 }
-END_TEST
 
 // --- The program's own client --------------------------------------------------------------------
 
@@ -155,7 +158,7 @@ static void assert_same(struct behaviour seen, struct behaviour alone)
     ck_assert_int_eq(seen.is_traced, alone.is_traced);
 }
 
-START_TEST(an_own_client_behaves_the_same_beside_a_link)
+TEST(an_own_client_behaves_the_same_beside_a_link)
 {
     struct host a;
     struct client client;
@@ -181,7 +184,6 @@ START_TEST(an_own_client_behaves_the_same_beside_a_link)
     MQTTAsync_setTraceLevel(MQTTASYNC_TRACE_ERROR);
     MQTTAsync_destroy(&client.handle);
 }
-END_TEST
 
 static bool connects_despite_a_dead_proxy(void)
 {
@@ -196,7 +198,7 @@ static bool connects_despite_a_dead_proxy(void)
     return connects;
 }
 
-START_TEST(an_own_client_keeps_its_proxy_beside_a_link)
+TEST(an_own_client_keeps_its_proxy_beside_a_link)
 {
     struct host a;
     ck_assert(!connects_despite_a_dead_proxy());
@@ -204,7 +206,6 @@ START_TEST(an_own_client_keeps_its_proxy_beside_a_link)
     ck_assert(!connects_despite_a_dead_proxy());
     host_stop(&a);
 }
-END_TEST
 
 // --- A missed wake-up ----------------------------------------------------------------------------
 
@@ -239,7 +240,7 @@ int clock_gettime(clockid_t clock, struct timespec *time)
     return status;
 }
 
-START_TEST(a_request_is_sent_though_the_sender_missed_its_signal)
+TEST(a_request_is_sent_though_the_sender_missed_its_signal)
 {
     struct host a;
     start_link(&a);
@@ -253,24 +254,9 @@ START_TEST(a_request_is_sent_though_the_sender_missed_its_signal)
     RUN_UNTIL(a.proved_ns >= sent_ns, SOON_MS);
     host_stop(&a);
 }
-END_TEST
 
 int main(void)
 {
     skip_without("mosquitto");
-    Suite *suite = suite_create("paho");
-    TCase *tests = tcase_create("paho");
-    tcase_set_timeout(tests, 120);
-    tcase_add_checked_fixture(tests, setup, teardown);
-    suite_add_tcase(suite, tests);
-    tcase_add_test(tests, the_socket_has_no_delay_and_closes_on_exec);
-    tcase_add_test(tests, an_own_client_behaves_the_same_beside_a_link);
-    tcase_add_test(tests, an_own_client_keeps_its_proxy_beside_a_link);
-    tcase_add_test(tests, a_request_is_sent_though_the_sender_missed_its_signal);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return test_run("paho");
 }

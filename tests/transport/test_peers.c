@@ -3,10 +3,10 @@
 // each leads in its turn, and when the one that leads is gone, the next takes over.
 #include "asyncactor/actor.h"
 #include "examples/peers.h"
+#include "harness/test.h"
 #include "host.h"
 
 #include <poll.h>
-#include <stdlib.h>
 #include <sys/socket.h>
 
 enum { NODES = 3, WITHIN_MS = 10000 };
@@ -102,7 +102,10 @@ static struct node *holder(void)
         }                                                                    \
     } while (0)
 
-START_TEST(takes_turns_and_survives_its_leader)
+FIXTURE(.timeout_s = 60);
+CASE("peers");
+
+TEST(takes_turns_and_survives_its_leader)
 {
     port = free_port(SOCK_DGRAM);
     for (int i = 0; i < NODES; i++) {
@@ -117,9 +120,8 @@ START_TEST(takes_turns_and_survives_its_leader)
         stop_node(&nodes[i]);
     }
 }
-END_TEST
 
-START_TEST(refuses_what_is_no_list_of_peers)
+TEST(refuses_what_is_no_list_of_peers)
 {
     static const char *const urls[] = {"peers://127.0.0.1:7001", "peers://127.0.0.1?to=127.0.0.2",
                                        "peers://127.0.0.1:7001?to=localhost",
@@ -133,20 +135,4 @@ START_TEST(refuses_what_is_no_list_of_peers)
         ck_assert(contains(actor_link_config_why(config), "allowed: peers://HOST:PORT?to=HOST"));
         actor_link_config_free(config);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("peers");
-    TCase *tests = tcase_create("peers");
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, takes_turns_and_survives_its_leader);
-    tcase_add_test(tests, refuses_what_is_no_list_of_peers);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,6 +2,7 @@
 // Tests how the MQTT transport tells who is there (rule H1), with real mosquitto processes:
 // what others announce, what the broker keeps of it, and what is left of that when they go.
 #include "fake_broker.h"
+#include "harness/test.h"
 #include "host.h"
 #include "mosquitto.h"
 #include "process.h"
@@ -9,7 +10,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
@@ -123,7 +123,9 @@ static void end_forked(pid_t pid)
 
 // --- Coming --------------------------------------------------------------------------------------
 
-START_TEST(tells_of_others_and_not_of_itself)
+FIXTURE(.set_up = setup, .tear_down = teardown, .timeout_s = 60);
+
+TEST(tells_of_others_and_not_of_itself)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -143,9 +145,8 @@ START_TEST(tells_of_others_and_not_of_itself)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
 
-START_TEST(what_is_announced_before_up_is_told_then)
+TEST(what_is_announced_before_up_is_told_then)
 {
     struct host a;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -159,9 +160,8 @@ START_TEST(what_is_announced_before_up_is_told_then)
     assert_kept("+a {\"n\":1}\n");
     host_stop(&a);
 }
-END_TEST
 
-START_TEST(announces_again_when_the_broker_is_back)
+TEST(announces_again_when_the_broker_is_back)
 {
     struct host a;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -176,9 +176,8 @@ START_TEST(announces_again_when_the_broker_is_back)
     assert_kept("+a {\"n\":1}\n");
     host_stop(&a);
 }
-END_TEST
 
-START_TEST(what_is_too_long_is_not_announced)
+TEST(what_is_too_long_is_not_announced)
 {
     struct host a;
     char about[ABOUT_MAX + 2] = "";
@@ -195,11 +194,10 @@ START_TEST(what_is_too_long_is_not_announced)
     assert_among_kept("+a xxx");
     host_stop(&a);
 }
-END_TEST
 
 // --- Going ---------------------------------------------------------------------------------------
 
-START_TEST(a_close_takes_back_what_was_announced)
+TEST(a_close_takes_back_what_was_announced)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -215,9 +213,8 @@ START_TEST(a_close_takes_back_what_was_announced)
     }
     host_stop(&b);
 }
-END_TEST
 
-START_TEST(the_will_of_a_killed_process_takes_it_back)
+TEST(the_will_of_a_killed_process_takes_it_back)
 {
     struct host b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -229,10 +226,9 @@ START_TEST(the_will_of_a_killed_process_takes_it_back)
     assert_kept("");
     host_stop(&b);
 }
-END_TEST
 
 // A process that is restarted may be up before its predecessor's connection is found dead.
-START_TEST(the_will_of_another_of_its_name_is_contradicted)
+TEST(the_will_of_another_of_its_name_is_contradicted)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -249,11 +245,10 @@ START_TEST(the_will_of_another_of_its_name_is_contradicted)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
 
 // --- What the broker kept of others --------------------------------------------------------------
 
-START_TEST(whoever_is_asked_announces_itself_again)
+TEST(whoever_is_asked_announces_itself_again)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -270,10 +265,9 @@ START_TEST(whoever_is_asked_announces_itself_again)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
 
 // All hear an answer, so of many only a few are asked at a time.
-START_TEST(whoever_is_not_named_need_not_answer)
+TEST(whoever_is_not_named_need_not_answer)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -289,9 +283,8 @@ START_TEST(whoever_is_not_named_need_not_answer)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
 
-START_TEST(whoever_leaves_is_not_announced_again)
+TEST(whoever_leaves_is_not_announced_again)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -310,7 +303,6 @@ START_TEST(whoever_leaves_is_not_announced_again)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
 
 static void wake_and_close(uv_async_t *wakeup)
 {
@@ -319,7 +311,7 @@ static void wake_and_close(uv_async_t *wakeup)
 }
 
 // The worker's last wake-up can stay unread. A test that spun on it would stop the virtual clock.
-START_TEST(a_closed_host_does_not_end_a_wait)
+TEST(a_closed_host_does_not_end_a_wait)
 {
     struct host a;
     uv_async_t wakeup;
@@ -332,7 +324,6 @@ START_TEST(a_closed_host_does_not_end_a_wait)
     ck_assert_int_ge(now_ns() - start_ns, INT64_C(50000000));
     host_stop(&a);
 }
-END_TEST
 
 // --- Many at once --------------------------------------------------------------------------------
 
@@ -348,7 +339,7 @@ static const struct {
     int greetings;
 } crowds[] = {{true, false, 0}, {false, false, 1}, {false, true, 1}};
 
-START_TEST(in_a_crowd_a_node_greets_where_it_hears_nobody)
+TEST(in_a_crowd_a_node_greets_where_it_hears_nobody, .loops = 3)
 {
     struct host a, b;
     char topic[32];
@@ -381,11 +372,10 @@ START_TEST(in_a_crowd_a_node_greets_where_it_hears_nobody)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
 
 // --- What is kept for a time ---------------------------------------------------------------------
 
-START_TEST(the_broker_forgets_what_is_kept_for_a_time)
+TEST(the_broker_forgets_what_is_kept_for_a_time)
 {
     struct host a;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -398,11 +388,10 @@ START_TEST(the_broker_forgets_what_is_kept_for_a_time)
     assert_kept("+long {}\n");
     host_stop(&a);
 }
-END_TEST
 
 // --- What is not as it should be -----------------------------------------------------------------
 
-START_TEST(what_others_say_there_does_no_harm)
+TEST(what_others_say_there_does_no_harm)
 {
     struct host a, b;
     char about[ABOUT_MAX + 2] = "", topic[128];
@@ -426,7 +415,6 @@ START_TEST(what_others_say_there_does_no_harm)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
 
 static void send_kept(struct fake_broker *fake, const char *name)
 {
@@ -440,7 +428,7 @@ static void send_kept(struct fake_broker *fake, const char *name)
 }
 
 // Not every broker refuses them.
-START_TEST(a_name_with_control_characters_is_nobody)
+TEST(a_name_with_control_characters_is_nobody)
 {
     struct host a;
     struct fake_broker fake;
@@ -459,9 +447,8 @@ START_TEST(a_name_with_control_characters_is_nobody)
     fake_broker_stop(&fake);
     host_stop(&a);
 }
-END_TEST
 
-START_TEST(a_broker_may_refuse_all_this)
+TEST(a_broker_may_refuse_all_this)
 {
     struct host a, b;
     char lines[256];
@@ -483,46 +470,9 @@ START_TEST(a_broker_may_refuse_all_this)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
-
-// Each is a case of its own: CK_RUN_CASE=whoever_leaves_is_not_announced_again runs that one.
-static void add_loop(Suite *suite, const TTest *test, int times)
-{
-    TCase *tests = tcase_create(test->name);
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, setup, teardown);
-    tcase_add_loop_test(tests, test, 0, times);
-    suite_add_tcase(suite, tests);
-}
-
-static void add(Suite *suite, const TTest *test)
-{
-    add_loop(suite, test, 1);
-}
 
 int main(void)
 {
     skip_without("mosquitto");
-    Suite *suite = suite_create("presence");
-    add(suite, tells_of_others_and_not_of_itself);
-    add(suite, what_is_announced_before_up_is_told_then);
-    add(suite, announces_again_when_the_broker_is_back);
-    add(suite, what_is_too_long_is_not_announced);
-    add(suite, a_close_takes_back_what_was_announced);
-    add(suite, the_will_of_a_killed_process_takes_it_back);
-    add(suite, the_will_of_another_of_its_name_is_contradicted);
-    add(suite, whoever_is_asked_announces_itself_again);
-    add(suite, whoever_is_not_named_need_not_answer);
-    add(suite, whoever_leaves_is_not_announced_again);
-    add(suite, a_closed_host_does_not_end_a_wait);
-    add_loop(suite, in_a_crowd_a_node_greets_where_it_hears_nobody, 3);
-    add(suite, the_broker_forgets_what_is_kept_for_a_time);
-    add(suite, what_others_say_there_does_no_harm);
-    add(suite, a_name_with_control_characters_is_nobody);
-    add(suite, a_broker_may_refuse_all_this);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return test_run("presence");
 }

@@ -3,11 +3,10 @@
 // that keeps running and ends its connections.
 #include "base/os/clock.h"
 #include "fake_broker.h"
+#include "harness/test.h"
 #include "host.h"
 #include "mosquitto.h"
 #include "transports/transports.h"
-
-#include <stdlib.h>
 
 enum { RETURN_MS = 2000, CRASHES = 7 };
 
@@ -26,9 +25,12 @@ static void open_at(int port)
     host_join(&a, "g");
 }
 
+FIXTURE(.timeout_s = 90);
+CASE("reconnect");
+
 // The loop does not run during a restart, so no attempt fails. Only the probe, which is opened when
 // the loss is handled, meets the closed port.
-START_TEST(reconnects_promptly_after_each_of_many_crashes)
+TEST(reconnects_promptly_after_each_of_many_crashes)
 {
     struct mosquitto broker;
     mosquitto_init(&broker);
@@ -46,10 +48,9 @@ START_TEST(reconnects_promptly_after_each_of_many_crashes)
     host_stop(&a);
     mosquitto_remove(&broker);
 }
-END_TEST
 
 // Mosquitto gives no reason to the client that it evicts.
-START_TEST(two_clients_with_one_identifier_back_off)
+TEST(two_clients_with_one_identifier_back_off)
 {
     struct mosquitto broker;
     struct host twin;
@@ -68,9 +69,8 @@ START_TEST(two_clients_with_one_identifier_back_off)
     host_stop(&twin);
     mosquitto_remove(&broker);
 }
-END_TEST
 
-START_TEST(a_broker_that_is_not_ready_is_tried_again_soon)
+TEST(a_broker_that_is_not_ready_is_tried_again_soon)
 {
     struct fake_broker fake;
     prepare();
@@ -83,10 +83,9 @@ START_TEST(a_broker_that_is_not_ready_is_tried_again_soon)
     fake_broker_stop(&fake);
     host_stop(&a);
 }
-END_TEST
 
 // The loop does not run between the calls, so the echo arrives after the second join.
-START_TEST(own_packet_is_filtered_after_leaving_and_joining_again)
+TEST(own_packet_is_filtered_after_leaving_and_joining_again)
 {
     struct mosquitto broker;
     mosquitto_init(&broker);
@@ -103,22 +102,4 @@ START_TEST(own_packet_is_filtered_after_leaving_and_joining_again)
     ck_assert_int_eq(a.messages, 0);
     host_stop(&a);
     mosquitto_remove(&broker);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("reconnect");
-    TCase *tests = tcase_create("reconnect");
-    tcase_set_timeout(tests, 90);
-    tcase_add_test(tests, reconnects_promptly_after_each_of_many_crashes);
-    tcase_add_test(tests, two_clients_with_one_identifier_back_off);
-    tcase_add_test(tests, a_broker_that_is_not_ready_is_tried_again_soon);
-    tcase_add_test(tests, own_packet_is_filtered_after_leaving_and_joining_again);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

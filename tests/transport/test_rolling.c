@@ -3,12 +3,13 @@
 // program that knows one more command. Real stores and connections, in one process.
 #include <asyncactor/strict.h>
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <uv.h>
+
+#include "harness/test.h"
 
 enum { MEMBERS = 3, PATIENCE_S = 30 };
 
@@ -189,7 +190,11 @@ static void remove_dir(void)
     ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): the test's own name
 }
 
-START_TEST(programs_are_replaced_one_by_one)
+FIXTURE(.set_up = make_dir, .tear_down = remove_dir, .is_unchecked = true,
+        .timeout_s = 2 * PATIENCE_S);
+CASE("strict groups");
+
+TEST(programs_are_replaced_one_by_one)
 {
     int64_t sum = 0, nothing;
     for (int i = 0; i < MEMBERS; i++) {
@@ -227,9 +232,8 @@ START_TEST(programs_are_replaced_one_by_one)
         stop(i);
     }
 }
-END_TEST
 
-START_TEST(a_snapshot_that_fails_to_load_stops_the_member_with_the_cause)
+TEST(a_snapshot_that_fails_to_load_stops_the_member_with_the_cause)
 {
     char store[64];
     time_t end = time(NULL) + PATIENCE_S;
@@ -252,21 +256,4 @@ START_TEST(a_snapshot_that_fails_to_load_stops_the_member_with_the_cause)
     for (int i = 0; i < MEMBERS; i++) {
         stop(i);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("rolling");
-    TCase *tests = tcase_create("strict groups");
-    tcase_add_unchecked_fixture(tests, make_dir, remove_dir);
-    tcase_set_timeout(tests, 2 * PATIENCE_S);
-    tcase_add_test(tests, programs_are_replaced_one_by_one);
-    tcase_add_test(tests, a_snapshot_that_fails_to_load_stops_the_member_with_the_cause);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

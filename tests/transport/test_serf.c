@@ -3,6 +3,7 @@
 // against an agent of a few bytes, where real ones cannot be made to misbehave.
 #include "asyncactor/actor.h"
 #include "fake_agent.h"
+#include "harness/test.h"
 #include "host.h"
 #include "process.h"
 #include "serf_agents.h"
@@ -136,7 +137,10 @@ void freeaddrinfo(struct addrinfo *found)
 
 // --- Keys ----------------------------------------------------------------------------------------
 
-START_TEST(says_that_a_key_is_wanted)
+FIXTURE(.set_up = setup, .tear_down = teardown, .timeout_s = 60);
+CASE("keys");
+
+TEST(says_that_a_key_is_wanted)
 {
     struct host a;
     serf_agents_run(&agents, 0, "");
@@ -148,9 +152,8 @@ START_TEST(says_that_a_key_is_wanted)
         "the Serf agent requires a key: put its rpc_auth into the URL, serf://:KEY@HOST\n");
     host_stop(&a);
 }
-END_TEST
 
-START_TEST(says_that_the_key_is_wrong)
+TEST(says_that_the_key_is_wrong)
 {
     struct host a, b;
     serf_agents_run(&agents, 0, "");
@@ -165,9 +168,8 @@ START_TEST(says_that_the_key_is_wrong)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
 
-START_TEST(needs_no_key_where_there_is_none)
+TEST(needs_no_key_where_there_is_none)
 {
     struct host a, b;
     agents.apart = true; // nobody asks whom it knows, with a key
@@ -179,11 +181,10 @@ START_TEST(needs_no_key_where_there_is_none)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
 
 // An agent that has asked for a key reads on in the wrong place, so its later answers are of no
 // use. Nothing changes until somebody changes a setting.
-START_TEST(leaves_at_once_when_a_key_is_wanted)
+TEST(leaves_at_once_when_a_key_is_wanted)
 {
     struct host a;
     struct fake_agent fake;
@@ -200,9 +201,10 @@ START_TEST(leaves_at_once_when_a_key_is_wanted)
     RUN_UNTIL(a.is_up, SOON_MS);
     stop_fake(&a, &fake);
 }
-END_TEST
 
 // --- Others that are no agent for this -----------------------------------------------------------
+
+CASE("no agents");
 
 static void expect_refusal(const char *refused, const char *words, const char *reason)
 {
@@ -221,17 +223,16 @@ static void expect_refusal(const char *refused, const char *words, const char *r
     stop_fake(&a, &fake);
 }
 
-START_TEST(says_that_the_agent_is_too_old)
+TEST(says_that_the_agent_is_too_old)
 {
     expect_refusal(
         "handshake", "Unsupported IPC version",
         "the Serf agent does not speak version 1 of Serf's RPC protocol (\"Unsupported IPC "
         "version\"): the agent's version is incompatible\n");
 }
-END_TEST
 
 // The agent's words are not trusted.
-START_TEST(says_that_a_stream_is_refused)
+TEST(says_that_a_stream_is_refused)
 {
     expect_refusal(
         "stream", "no\nsuch \x1b[31mthing\xff",
@@ -239,7 +240,6 @@ START_TEST(says_that_a_stream_is_refused)
     expect_refusal("stop", "never heard of it",
                    "the Serf agent refuses a standard RPC request (\"never heard of it\")\n");
 }
-END_TEST
 
 static void expect_nonsense(const char *nonsense, const char *end_of_reason)
 {
@@ -255,7 +255,7 @@ static void expect_nonsense(const char *nonsense, const char *end_of_reason)
     stop_fake(&a, &fake);
 }
 
-START_TEST(says_what_is_no_agent)
+TEST(says_what_is_no_agent)
 {
     static const char no_agent[] = "the server is not a Serf agent";
     expect_nonsense("HTTP/1.1 400 Bad Request\r\n\r\n", no_agent);
@@ -271,9 +271,8 @@ START_TEST(says_what_is_no_agent)
     expect_nonsense("\xdd\xff\xff\xff\xff", no_agent);
     expect_nonsense("", "the connection was closed before a response arrived");
 }
-END_TEST
 
-START_TEST(says_that_nobody_answers)
+TEST(says_that_nobody_answers)
 {
     struct host a;
     struct fake_agent fake;
@@ -289,9 +288,8 @@ START_TEST(says_that_nobody_answers)
     RUN_UNTIL(a.is_up, SOON_MS);
     stop_fake(&a, &fake);
 }
-END_TEST
 
-START_TEST(says_that_nobody_listens)
+TEST(says_that_nobody_listens)
 {
     struct host a;
     char reason[128];
@@ -304,9 +302,8 @@ START_TEST(says_that_nobody_listens)
     ck_assert_int_eq(a.downs, 1); // one a reason, not one a try
     host_stop(&a);
 }
-END_TEST
 
-START_TEST(says_how_the_agent_was_lost)
+TEST(says_how_the_agent_was_lost)
 {
     struct host a;
     serf_agents_run(&agents, 0, "");
@@ -324,9 +321,10 @@ START_TEST(says_how_the_agent_was_lost)
     RUN_UNTIL(contains(a.reasons, "the connection to the Serf agent is lost\n"), 2000);
     host_stop(&a);
 }
-END_TEST
 
 // --- What an agent should not send ---------------------------------------------------------------
+
+CASE("nonsense");
 
 static void expect_loss(const void *bytes, size_t len, const char *reason)
 {
@@ -340,7 +338,7 @@ static void expect_loss(const void *bytes, size_t len, const char *reason)
     stop_fake(&a, &fake);
 }
 
-START_TEST(leaves_an_agent_that_talks_nonsense)
+TEST(leaves_an_agent_that_talks_nonsense)
 {
     static const char no_answer[] = "the Serf agent sent a malformed response\n";
     expect_loss("\xc1", 1, no_answer);
@@ -356,9 +354,8 @@ START_TEST(leaves_an_agent_that_talks_nonsense)
                 "Name\xa1g",
                 21, "the Serf agent sent a malformed user event\n");
 }
-END_TEST
 
-START_TEST(takes_no_more_than_64_kib_at_once)
+TEST(takes_no_more_than_64_kib_at_once)
 {
     static const char reason[] = "the Serf agent sends a message of over 64 KiB\n";
     expect_loss("\xdd\xff\xff\xff\xff", 5, reason);
@@ -366,10 +363,9 @@ START_TEST(takes_no_more_than_64_kib_at_once)
     expect_loss("\xc6\x00\x01\x00\x00", 5, reason);
     expect_loss("\x81\x01\xdc\xff\xff", 5, reason);
 }
-END_TEST
 
 // A stream that was ended may have something left to say.
-START_TEST(passes_over_what_comes_late_of_a_group_that_was_left)
+TEST(passes_over_what_comes_late_of_a_group_that_was_left)
 {
     struct host a;
     struct fake_agent fake;
@@ -387,12 +383,13 @@ START_TEST(passes_over_what_comes_late_of_a_group_that_was_left)
     RUN_UNTIL(a.messages == 1, SOON_MS);
     stop_fake(&a, &fake);
 }
-END_TEST
 
 // --- Names ---------------------------------------------------------------------------------------
 
+CASE("names");
+
 // As Python nodes name their events.
-START_TEST(has_dots_for_the_slashes_of_a_prefix)
+TEST(has_dots_for_the_slashes_of_a_prefix)
 {
     struct host a;
     struct fake_agent fake;
@@ -407,10 +404,9 @@ START_TEST(has_dots_for_the_slashes_of_a_prefix)
     ck_assert_str_eq(a.group, "g");
     stop_fake(&a, &fake);
 }
-END_TEST
 
 // An agent would take it for two names; so the stream is of all events.
-START_TEST(hears_only_its_own_of_a_name_with_a_comma)
+TEST(hears_only_its_own_of_a_name_with_a_comma)
 {
     struct host a;
     struct fake_agent fake;
@@ -426,9 +422,8 @@ START_TEST(hears_only_its_own_of_a_name_with_a_comma)
     ck_assert_str_eq(a.last, "mine");
     stop_fake(&a, &fake);
 }
-END_TEST
 
-START_TEST(refuses_a_name_that_leaves_no_room)
+TEST(refuses_a_name_that_leaves_no_room)
 {
     struct host a;
     struct fake_agent fake;
@@ -448,12 +443,13 @@ START_TEST(refuses_a_name_that_leaves_no_room)
     RUN_UNTIL(a.is_up, SOON_MS);
     stop_fake(&a, &fake);
 }
-END_TEST
 
 // --- A group's two channels ----------------------------------------------------------------------
 
+CASE("channels");
+
 // The channels are joined in either order, before or after the link is up, and left in that order.
-START_TEST(shares_one_stream_between_the_channels_of_a_group)
+TEST(shares_one_stream_between_the_channels_of_a_group, .loops = 4)
 {
     static const char *const names[] = {"g", "g/@"}, *const events[] = {"actor.g", "actor.g/@"};
     int first = _i % 2, second = 1 - first;
@@ -483,10 +479,9 @@ START_TEST(shares_one_stream_between_the_channels_of_a_group)
     RUN_UNTIL(fake.stopped == fake.stream, SOON_MS);
     stop_fake(&a, &fake);
 }
-END_TEST
 
 // The last packet of each burst must arrive last, although it is on the other channel.
-START_TEST(keeps_the_order_across_the_channels_of_a_group)
+TEST(keeps_the_order_across_the_channels_of_a_group)
 {
     struct host a;
     serf_agents_run(&agents, 0, "");
@@ -502,11 +497,12 @@ START_TEST(keeps_the_order_across_the_channels_of_a_group)
     }
     host_stop(&a);
 }
-END_TEST
 
 // --- Sending -------------------------------------------------------------------------------------
 
-START_TEST(tells_that_an_event_is_refused)
+CASE("sending");
+
+TEST(tells_that_an_event_is_refused)
 {
     struct host a;
     char packet[200] = "x";
@@ -525,10 +521,9 @@ START_TEST(tells_that_an_event_is_refused)
     ck_assert_int_eq(a.downs, 0);
     host_stop(&a);
 }
-END_TEST
 
 // An agent crashes when a stream ends that it is about to tell of an event.
-START_TEST(waits_for_its_last_event_before_it_closes)
+TEST(waits_for_its_last_event_before_it_closes)
 {
     struct host a;
     struct fake_agent fake;
@@ -546,9 +541,8 @@ START_TEST(waits_for_its_last_event_before_it_closes)
     RUN_UNTIL(a.closeds == 1, 300);
     stop_fake(&a, &fake);
 }
-END_TEST
 
-START_TEST(waits_for_its_last_event_before_it_leaves)
+TEST(waits_for_its_last_event_before_it_leaves)
 {
     struct host a;
     struct fake_agent fake;
@@ -569,9 +563,8 @@ START_TEST(waits_for_its_last_event_before_it_leaves)
     ck_assert_str_eq(a.last, "again");
     stop_fake(&a, &fake);
 }
-END_TEST
 
-START_TEST(unsubscribes_before_its_goodbye_and_awaits_no_echo)
+TEST(unsubscribes_before_its_goodbye_and_awaits_no_echo)
 {
     struct host a;
     struct fake_agent fake;
@@ -592,9 +585,8 @@ START_TEST(unsubscribes_before_its_goodbye_and_awaits_no_echo)
     RUN_UNTIL(fake.stopped == fake.stream, SOON_MS);
     stop_fake(&a, &fake);
 }
-END_TEST
 
-START_TEST(sends_its_goodbye_before_an_abrupt_close)
+TEST(sends_its_goodbye_before_an_abrupt_close)
 {
     struct host a;
     struct fake_agent fake;
@@ -606,9 +598,8 @@ START_TEST(sends_its_goodbye_before_an_abrupt_close)
     RUN_UNTIL(fake.events == 1, SOON_MS);
     stop_fake(&a, &fake);
 }
-END_TEST
 
-START_TEST(waits_for_the_echo_on_its_old_stream_after_a_rejoin)
+TEST(waits_for_the_echo_on_its_old_stream_after_a_rejoin)
 {
     struct host a;
     struct fake_agent fake;
@@ -629,9 +620,8 @@ START_TEST(waits_for_the_echo_on_its_old_stream_after_a_rejoin)
     ck_assert_int_eq(a.messages, 1);
     stop_fake(&a, &fake);
 }
-END_TEST
 
-START_TEST(stays_subscribed_while_an_earlier_echo_is_due)
+TEST(stays_subscribed_while_an_earlier_echo_is_due)
 {
     struct host a;
     struct fake_agent fake;
@@ -647,9 +637,8 @@ START_TEST(stays_subscribed_while_an_earlier_echo_is_due)
     RUN_UNTIL(fake.stopped == fake.stream, SOON_MS);
     stop_fake(&a, &fake);
 }
-END_TEST
 
-START_TEST(waits_for_no_event_that_was_refused)
+TEST(waits_for_no_event_that_was_refused)
 {
     struct host a;
     struct fake_agent fake;
@@ -662,7 +651,6 @@ START_TEST(waits_for_no_event_that_was_refused)
     fake.refused = NULL;
     stop_fake(&a, &fake);
 }
-END_TEST
 
 static void send_many(struct host *host, int count)
 {
@@ -674,7 +662,7 @@ static void send_many(struct host *host, int count)
 }
 
 // An agent confirms at once what gossip cannot carry.
-START_TEST(leaves_gossip_the_time_that_it_needs)
+TEST(leaves_gossip_the_time_that_it_needs)
 {
     struct host a;
     struct fake_agent fake;
@@ -688,9 +676,8 @@ START_TEST(leaves_gossip_the_time_that_it_needs)
     ck_assert_str_eq(a.logs, "");
     stop_fake(&a, &fake);
 }
-END_TEST
 
-START_TEST(drops_the_oldest_that_waits_to_be_sent)
+TEST(drops_the_oldest_that_waits_to_be_sent)
 {
     struct host a;
     struct fake_agent fake;
@@ -704,11 +691,12 @@ START_TEST(drops_the_oldest_that_waits_to_be_sent)
     ck_assert_int_eq(a.downs, 0);
     stop_fake(&a, &fake);
 }
-END_TEST
 
 // --- The link ------------------------------------------------------------------------------------
 
-START_TEST(asks_by_itself_whether_the_agent_is_there)
+CASE("link");
+
+TEST(asks_by_itself_whether_the_agent_is_there)
 {
     struct host a;
     struct fake_agent fake;
@@ -721,10 +709,9 @@ START_TEST(asks_by_itself_whether_the_agent_is_there)
     ck_assert_str_eq(a.reasons, "the Serf agent does not answer\n");
     stop_fake(&a, &fake);
 }
-END_TEST
 
 // What the agent answered meanwhile waits in the socket.
-START_TEST(gives_the_agent_its_time_anew_after_a_standstill)
+TEST(gives_the_agent_its_time_anew_after_a_standstill)
 {
     struct host a;
     struct fake_agent fake;
@@ -737,9 +724,8 @@ START_TEST(gives_the_agent_its_time_anew_after_a_standstill)
     RUN_UNTIL(a.downs == 1, 3000);
     stop_fake(&a, &fake);
 }
-END_TEST
 
-START_TEST(tries_all_addresses_of_a_name)
+TEST(tries_all_addresses_of_a_name)
 {
     struct host a;
     struct fake_agent fake;
@@ -750,9 +736,8 @@ START_TEST(tries_all_addresses_of_a_name)
     ck_assert_int_eq(a.downs, 0);
     stop_fake(&a, &fake);
 }
-END_TEST
 
-START_TEST(says_that_a_host_is_unknown)
+TEST(says_that_a_host_is_unknown)
 {
     struct host a;
     prepare_host(&a, "a", 7373);
@@ -762,9 +747,8 @@ START_TEST(says_that_a_host_is_unknown)
     ck_assert_str_eq(a.reasons, "nosuchhost.invalid port 7373: host not found\n");
     host_stop(&a);
 }
-END_TEST
 
-START_TEST(runs_on_while_a_lookup_blocks)
+TEST(runs_on_while_a_lookup_blocks)
 {
     struct host a;
     pthread_mutex_lock(&lookup_gate);
@@ -779,9 +763,8 @@ START_TEST(runs_on_while_a_lookup_blocks)
     ck_assert(contains(a.reasons, "slow.invalid port 7373: the name lookup failed: "));
     host_stop(&a);
 }
-END_TEST
 
-START_TEST(closes_while_a_lookup_blocks)
+TEST(closes_while_a_lookup_blocks)
 {
     struct host a;
     pthread_mutex_lock(&lookup_gate);
@@ -794,7 +777,6 @@ START_TEST(closes_while_a_lookup_blocks)
     host_stop(&a);
     pthread_mutex_unlock(&lookup_gate); // its thread ends by itself
 }
-END_TEST
 
 static void refuse_to_open(struct host *host, const char *expected)
 {
@@ -803,7 +785,7 @@ static void refuse_to_open(struct host *host, const char *expected)
     ck_assert_str_eq(why, expected);
 }
 
-START_TEST(refuses_what_can_never_work)
+TEST(refuses_what_can_never_work)
 {
     struct host a;
     prepare_host(&a, "a", 70000);
@@ -816,11 +798,12 @@ START_TEST(refuses_what_can_never_work)
     refuse_to_open(&a, "Serf takes a key but no user name: serf://:KEY@HOST");
     host_stop(&a);
 }
-END_TEST
 
 // --- Late events ---------------------------------------------------------------------------------
 
-START_TEST(drops_what_comes_too_late)
+CASE("late events");
+
+TEST(drops_what_comes_too_late)
 {
     struct host a;
     struct fake_agent fake;
@@ -842,7 +825,6 @@ START_TEST(drops_what_comes_too_late)
     ck_assert_str_eq(a.last, "newer");
     stop_fake(&a, &fake);
 }
-END_TEST
 
 static void say_until(struct host *from, const struct host *to, const char *text)
 {
@@ -856,7 +838,7 @@ static void say_until(struct host *from, const struct host *to, const char *text
 
 // Two agents that have never met, each with a past; then one takes the other's over, as after a
 // split. What is said from then on comes through.
-START_TEST(drops_the_past_of_agents_that_are_met_again)
+TEST(drops_the_past_of_agents_that_are_met_again)
 {
     struct host a, b;
     agents.apart = true;
@@ -880,70 +862,9 @@ START_TEST(drops_the_past_of_agents_that_are_met_again)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, setup, teardown);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
 
 int main(void)
 {
     skip_without("serf");
-    Suite *suite = suite_create("serf");
-    TCase *tests = add_case(suite, "keys");
-    tcase_add_test(tests, says_that_a_key_is_wanted);
-    tcase_add_test(tests, says_that_the_key_is_wrong);
-    tcase_add_test(tests, needs_no_key_where_there_is_none);
-    tcase_add_test(tests, leaves_at_once_when_a_key_is_wanted);
-    tests = add_case(suite, "no agents");
-    tcase_add_test(tests, says_that_the_agent_is_too_old);
-    tcase_add_test(tests, says_that_a_stream_is_refused);
-    tcase_add_test(tests, says_what_is_no_agent);
-    tcase_add_test(tests, says_that_nobody_answers);
-    tcase_add_test(tests, says_that_nobody_listens);
-    tcase_add_test(tests, says_how_the_agent_was_lost);
-    tests = add_case(suite, "nonsense");
-    tcase_add_test(tests, leaves_an_agent_that_talks_nonsense);
-    tcase_add_test(tests, takes_no_more_than_64_kib_at_once);
-    tcase_add_test(tests, passes_over_what_comes_late_of_a_group_that_was_left);
-    tests = add_case(suite, "names");
-    tcase_add_test(tests, has_dots_for_the_slashes_of_a_prefix);
-    tcase_add_test(tests, hears_only_its_own_of_a_name_with_a_comma);
-    tcase_add_test(tests, refuses_a_name_that_leaves_no_room);
-    tests = add_case(suite, "channels");
-    tcase_add_loop_test(tests, shares_one_stream_between_the_channels_of_a_group, 0, 4);
-    tcase_add_test(tests, keeps_the_order_across_the_channels_of_a_group);
-    tests = add_case(suite, "sending");
-    tcase_add_test(tests, tells_that_an_event_is_refused);
-    tcase_add_test(tests, waits_for_its_last_event_before_it_closes);
-    tcase_add_test(tests, waits_for_its_last_event_before_it_leaves);
-    tcase_add_test(tests, unsubscribes_before_its_goodbye_and_awaits_no_echo);
-    tcase_add_test(tests, sends_its_goodbye_before_an_abrupt_close);
-    tcase_add_test(tests, waits_for_the_echo_on_its_old_stream_after_a_rejoin);
-    tcase_add_test(tests, stays_subscribed_while_an_earlier_echo_is_due);
-    tcase_add_test(tests, waits_for_no_event_that_was_refused);
-    tcase_add_test(tests, leaves_gossip_the_time_that_it_needs);
-    tcase_add_test(tests, drops_the_oldest_that_waits_to_be_sent);
-    tests = add_case(suite, "link");
-    tcase_add_test(tests, asks_by_itself_whether_the_agent_is_there);
-    tcase_add_test(tests, gives_the_agent_its_time_anew_after_a_standstill);
-    tcase_add_test(tests, tries_all_addresses_of_a_name);
-    tcase_add_test(tests, says_that_a_host_is_unknown);
-    tcase_add_test(tests, runs_on_while_a_lookup_blocks);
-    tcase_add_test(tests, closes_while_a_lookup_blocks);
-    tcase_add_test(tests, refuses_what_can_never_work);
-    tests = add_case(suite, "late events");
-    tcase_add_test(tests, drops_what_comes_too_late);
-    tcase_add_test(tests, drops_the_past_of_agents_that_are_met_again);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return test_run("serf");
 }

@@ -4,6 +4,7 @@
 // promise.
 #include "asyncactor/actor.h"
 #include "fake_agent.h"
+#include "harness/test.h"
 #include "host.h"
 #include "process.h"
 #include "serf_agents.h"
@@ -11,7 +12,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { TOLD_MS = 8000, GONE_MS = 15000, RESTORE_MS = 12000, SEEN_MAX = 1024, ABOUT_MAX = 4096 };
@@ -68,8 +68,11 @@ static void start_host(struct host *host, const char *name, int agent)
     RUN_UNTIL(host->is_up, SOON_MS);
 }
 
+FIXTURE(.set_up = make_agents, .tear_down = remove_agents, .timeout_s = 60);
+CASE("real agents");
+
 // An agent may keep one of two tags that are set at once.
-START_TEST(many_share_an_agent)
+TEST(many_share_an_agent)
 {
     enum { HOSTS = 5 };
     static const char *const names[HOSTS] = {"a", "b", "c", "d", "e"};
@@ -92,9 +95,8 @@ START_TEST(many_share_an_agent)
         host_stop(&hosts[i]);
     }
 }
-END_TEST
 
-START_TEST(takes_what_its_agent_has_room_for)
+TEST(takes_what_its_agent_has_room_for)
 {
     struct host a, b;
     char long_tag[600], about[1024];
@@ -117,10 +119,9 @@ START_TEST(takes_what_its_agent_has_room_for)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
 
 // The announcement fills the tags to their last byte, or exceeds them by one.
-START_TEST(agent_with_a_tags_file_starts_again)
+TEST(agent_with_a_tags_file_starts_again, .loops = 2)
 {
     static const char frame[] = MARKED "\"incarnation\":5,\"x\":\"\"}";
     const int len = 512 - 2 - (1 + 9 + 3) - (int)strlen(frame) + _i;
@@ -147,9 +148,8 @@ START_TEST(agent_with_a_tags_file_starts_again)
     RUN_UNTIL(a.is_up, GONE_MS);
     host_stop(&a);
 }
-END_TEST
 
-START_TEST(reload_of_an_agent_ends_no_presence)
+TEST(reload_of_an_agent_ends_no_presence)
 {
     struct host a, b;
     serf_agents_run(&agents, 0, "");
@@ -165,10 +165,9 @@ START_TEST(reload_of_an_agent_ends_no_presence)
     host_stop(&a);
     host_stop(&b);
 }
-END_TEST
 
 // Its tags are gone with it; the others hear of it again when it is back.
-START_TEST(announces_again_when_its_agent_is_back)
+TEST(announces_again_when_its_agent_is_back)
 {
     struct host a, b;
     serf_agents_run(&agents, 0, "");
@@ -187,11 +186,10 @@ START_TEST(announces_again_when_its_agent_is_back)
     ck_assert_str_eq(b.logs, "");
     host_stop(&b);
 }
-END_TEST
 
 // Of three that share an agent with a newcomer, one lives, one is of a release that does not
 // respond, and one has crashed. They leave the newcomer too little room.
-START_TEST(deletes_only_the_tag_of_a_crashed_node)
+TEST(deletes_only_the_tag_of_a_crashed_node)
 {
     static const char about[] = "{\"incarnation\":9,\"room\":\"for the whole announcement\"}";
     struct host living, newcomer;
@@ -215,9 +213,11 @@ START_TEST(deletes_only_the_tag_of_a_crashed_node)
     host_stop(&living);
     host_stop(&newcomer);
 }
-END_TEST
 
 // --- An agent that lists what a test says ------------------------------------------------------
+
+FIXTURE(.timeout_s = 60);
+CASE("its own tag");
 
 static struct fake_agent fake;
 
@@ -274,7 +274,7 @@ static void set_tag(int number, const char *agent, const char *key, const char *
     fake.tags[number] = (struct fake_tag){agent, key, text};
 }
 
-START_TEST(removes_its_tag_at_the_end)
+TEST(removes_its_tag_at_the_end, .loops = 2)
 {
     struct host a;
     start_fake(&a);
@@ -285,10 +285,9 @@ START_TEST(removes_its_tag_at_the_end)
     ck_assert_int_eq(count_lines(fake.set, "actor/@left/a 5\n"), _i);
     stop_fake(&a);
 }
-END_TEST
 
 // An agent that does not answer holds nobody up.
-START_TEST(ends_though_its_agent_does_not)
+TEST(ends_though_its_agent_does_not)
 {
     struct host a;
     start_fake(&a);
@@ -299,9 +298,8 @@ START_TEST(ends_though_its_agent_does_not)
     RUN_UNTIL(a.closeds == 1, 1000);
     stop_fake(&a);
 }
-END_TEST
 
-START_TEST(nothing_announced_is_nothing_to_remove)
+TEST(nothing_announced_is_nothing_to_remove)
 {
     struct host a;
     start_fake(&a);
@@ -311,7 +309,6 @@ START_TEST(nothing_announced_is_nothing_to_remove)
     ck_assert_str_eq(fake.set, "");
     stop_fake(&a);
 }
-END_TEST
 
 // Gives the agent a tag that leaves `room` bytes for the text of this node's, which is over 31.
 static void leave_room(size_t room)
@@ -323,7 +320,7 @@ static void leave_room(size_t room)
     set_tag(0, FAKE_AGENT_NAME, "role", filler);
 }
 
-START_TEST(leaves_out_what_stands_last)
+TEST(leaves_out_what_stands_last)
 {
     struct host a;
     start_fake(&a);
@@ -343,9 +340,8 @@ START_TEST(leaves_out_what_stands_last)
     ck_assert_int_eq(a.downs, 0);
     stop_fake(&a);
 }
-END_TEST
 
-START_TEST(full_agent_gets_neither_tag_nor_farewell)
+TEST(full_agent_gets_neither_tag_nor_farewell)
 {
     struct host a;
     start_fake(&a);
@@ -357,10 +353,9 @@ START_TEST(full_agent_gets_neither_tag_nor_farewell)
     ck_assert_str_eq(fake.set, "-actor/@/a\n");
     stop_fake(&a);
 }
-END_TEST
 
 // Another client has taken the room since the list.
-START_TEST(refused_tag_is_followed_by_an_accepted_request)
+TEST(refused_tag_is_followed_by_an_accepted_request)
 {
     struct host a;
     start_fake(&a);
@@ -375,9 +370,8 @@ START_TEST(refused_tag_is_followed_by_an_accepted_request)
     RUN_UNTIL(contains(fake.set, TAG), TOLD_MS);
     stop_fake(&a);
 }
-END_TEST
 
-START_TEST(what_is_too_long_is_not_announced)
+TEST(what_is_too_long_is_not_announced)
 {
     struct host a;
     char about[ABOUT_MAX + 2];
@@ -388,10 +382,9 @@ START_TEST(what_is_too_long_is_not_announced)
     ck_assert_str_eq(fake.set, "");
     stop_fake(&a);
 }
-END_TEST
 
 // Twice each time, since agents gossip.
-START_TEST(sets_a_tag_again_that_is_missing)
+TEST(sets_a_tag_again_that_is_missing)
 {
     struct host a;
     start_fake(&a);
@@ -405,11 +398,12 @@ START_TEST(sets_a_tag_again_that_is_missing)
     ck_assert_int_eq(count_lines(fake.set, "actor/@/a {}\n"), 4);
     stop_fake(&a);
 }
-END_TEST
 
 // --- What an agent lists -----------------------------------------------------------------------
 
-START_TEST(tells_each_change_once)
+CASE("the list");
+
+TEST(tells_each_change_once)
 {
     struct host a;
     prepare_fake(&a);
@@ -430,10 +424,9 @@ START_TEST(tells_each_change_once)
     assert_told(&a, "-c \n");
     stop_fake(&a);
 }
-END_TEST
 
 // The farewell is that of an earlier process.
-START_TEST(tag_that_vanishes_from_a_living_agent_is_gone_after_a_wait)
+TEST(tag_that_vanishes_from_a_living_agent_is_gone_after_a_wait)
 {
     struct host a;
     prepare_fake(&a);
@@ -447,9 +440,8 @@ START_TEST(tag_that_vanishes_from_a_living_agent_is_gone_after_a_wait)
     RUN_UNTIL(contains(a.peers, "-b \n"), RESTORE_MS);
     stop_fake(&a);
 }
-END_TEST
 
-START_TEST(tag_that_vanishes_is_gone_with_its_agent)
+TEST(tag_that_vanishes_is_gone_with_its_agent)
 {
     struct host a;
     prepare_fake(&a);
@@ -463,10 +455,9 @@ START_TEST(tag_that_vanishes_is_gone_with_its_agent)
     assert_told(&a, "+b {\"incarnation\":7}\n-b \n");
     stop_fake(&a);
 }
-END_TEST
 
 // As when a node was started again elsewhere, and its tag was left behind.
-START_TEST(who_has_two_agents_is_gone_with_the_last)
+TEST(who_has_two_agents_is_gone_with_the_last)
 {
     struct host a;
     prepare_fake(&a);
@@ -484,9 +475,8 @@ START_TEST(who_has_two_agents_is_gone_with_the_last)
     assert_told(&a, "+b {\"n\":1}\n-b \n");
     stop_fake(&a);
 }
-END_TEST
 
-START_TEST(passes_over_tags_that_are_none_of_these)
+TEST(passes_over_tags_that_are_none_of_these)
 {
     struct host a;
     static char long_text[ABOUT_MAX + 2], long_key[128] = "actor/@/";
@@ -507,7 +497,6 @@ START_TEST(passes_over_tags_that_are_none_of_these)
     assert_told(&a, "+c \n");
     stop_fake(&a);
 }
-END_TEST
 
 static int told; // lines of one host
 
@@ -517,7 +506,7 @@ static void count_told(struct host *host)
     told++;
 }
 
-START_TEST(keeps_so_many_and_no_more)
+TEST(keeps_so_many_and_no_more)
 {
     enum { TAGS = FAKE_TAGS_MAX - 1 };
     static char keys[TAGS][16];
@@ -538,14 +527,13 @@ START_TEST(keeps_so_many_and_no_more)
     ck_assert_int_eq(told, 2 * SEEN_MAX);
     stop_fake(&a);
 }
-END_TEST
 
 static void close_it(struct host *host)
 {
     host_close(host, true);
 }
 
-START_TEST(may_be_closed_while_it_tells)
+TEST(may_be_closed_while_it_tells)
 {
     struct host a;
     prepare_fake(&a);
@@ -558,9 +546,10 @@ START_TEST(may_be_closed_while_it_tells)
     ck_assert_str_eq(a.peers, "+c {}\n");
     stop_fake(&a);
 }
-END_TEST
 
 // --- Farewells ---------------------------------------------------------------------------------
+
+CASE("farewells");
 
 static void note_farewell(void *context, const char *name, uint64_t incarnation)
 {
@@ -570,7 +559,7 @@ static void note_farewell(void *context, const char *name, uint64_t incarnation)
 }
 
 // The second run has it only in the event, as when the node's agent has stopped too.
-START_TEST(farewell_precedes_the_end_of_presence)
+TEST(farewell_precedes_the_end_of_presence, .loops = 2)
 {
     static const struct fake_tag farewell = {"first", "actor/@left/b", "7"};
     struct host a;
@@ -584,7 +573,6 @@ START_TEST(farewell_precedes_the_end_of_presence)
     assert_told(&a, "+b {\"incarnation\":7}\nleft b 7\n-b \n");
     stop_fake(&a);
 }
-END_TEST
 
 static void close_at_farewell(void *context, const char *name, uint64_t incarnation)
 {
@@ -592,7 +580,7 @@ static void close_at_farewell(void *context, const char *name, uint64_t incarnat
     host_close(context, false);
 }
 
-START_TEST(may_be_closed_at_a_farewell)
+TEST(may_be_closed_at_a_farewell, .loops = 2)
 {
     struct host a;
     start_fake(&a);
@@ -605,9 +593,8 @@ START_TEST(may_be_closed_at_a_farewell)
     ck_assert_str_eq(a.peers, "left b 7\n");
     stop_fake(&a);
 }
-END_TEST
 
-START_TEST(deletes_excess_farewells_of_its_own_agent)
+TEST(deletes_excess_farewells_of_its_own_agent)
 {
     static const char *const keys[] = {"actor/@left/b", "actor/@left/c", "actor/@left/d",
                                        "actor/@left/e"};
@@ -623,9 +610,10 @@ START_TEST(deletes_excess_farewells_of_its_own_agent)
     ck_assert_str_eq(fake.set, "-actor/@left/b\n");
     stop_fake(&a);
 }
-END_TEST
 
 // --- Agents that are of no use for this --------------------------------------------------------
+
+CASE("of no use");
 
 static void expect_loss(struct host *host, const char *reason)
 {
@@ -636,7 +624,7 @@ static void expect_loss(struct host *host, const char *reason)
 }
 
 // Beacons go on, and it tries again.
-START_TEST(goes_on_without_a_list)
+TEST(goes_on_without_a_list)
 {
     struct host a;
     static const char reason[] =
@@ -656,9 +644,8 @@ START_TEST(goes_on_without_a_list)
     ck_assert_int_eq(count_lines(a.logs, reason), 1);
     stop_fake(&a);
 }
-END_TEST
 
-START_TEST(goes_on_without_a_tag)
+TEST(goes_on_without_a_tag)
 {
     struct host a;
     prepare_fake(&a);
@@ -679,7 +666,6 @@ START_TEST(goes_on_without_a_tag)
     RUN_UNTIL(contains(fake.set, TAG), 5000);
     stop_fake(&a);
 }
-END_TEST
 
 static const struct nonsense {
     const char *bytes;
@@ -694,7 +680,7 @@ static const struct nonsense {
      13, "the Serf agent sent an unexpected response"},
 };
 
-START_TEST(leaves_an_agent_that_talks_nonsense)
+TEST(leaves_an_agent_that_talks_nonsense, .loops = sizeof nonsense / sizeof *nonsense)
 {
     struct host a;
     start_fake(&a);
@@ -704,7 +690,6 @@ START_TEST(leaves_an_agent_that_talks_nonsense)
     await_list(2);
     stop_fake(&a);
 }
-END_TEST
 
 static const struct nonsense no_lists[] = {
     {"\x80", 1, ""},
@@ -719,7 +704,7 @@ static const struct nonsense no_lists[] = {
      11, ""},
 };
 
-START_TEST(leaves_an_agent_that_lists_nonsense)
+TEST(leaves_an_agent_that_lists_nonsense, .loops = sizeof no_lists / sizeof *no_lists)
 {
     struct host a;
     start_fake(&a);
@@ -731,60 +716,9 @@ START_TEST(leaves_an_agent_that_lists_nonsense)
     expect_loss(&a, "the Serf agent sent a malformed member list");
     stop_fake(&a);
 }
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_set_timeout(tests, 60);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
 
 int main(void)
 {
     skip_without("serf");
-    Suite *suite = suite_create("serf presence");
-    TCase *tests = add_case(suite, "real agents");
-    tcase_add_checked_fixture(tests, make_agents, remove_agents);
-    tcase_add_test(tests, many_share_an_agent);
-    tcase_add_test(tests, takes_what_its_agent_has_room_for);
-    tcase_add_loop_test(tests, agent_with_a_tags_file_starts_again, 0, 2);
-    tcase_add_test(tests, reload_of_an_agent_ends_no_presence);
-    tcase_add_test(tests, announces_again_when_its_agent_is_back);
-    tcase_add_test(tests, deletes_only_the_tag_of_a_crashed_node);
-    tests = add_case(suite, "its own tag");
-    tcase_add_loop_test(tests, removes_its_tag_at_the_end, 0, 2);
-    tcase_add_test(tests, ends_though_its_agent_does_not);
-    tcase_add_test(tests, nothing_announced_is_nothing_to_remove);
-    tcase_add_test(tests, leaves_out_what_stands_last);
-    tcase_add_test(tests, full_agent_gets_neither_tag_nor_farewell);
-    tcase_add_test(tests, refused_tag_is_followed_by_an_accepted_request);
-    tcase_add_test(tests, what_is_too_long_is_not_announced);
-    tcase_add_test(tests, sets_a_tag_again_that_is_missing);
-    tests = add_case(suite, "the list");
-    tcase_add_test(tests, tells_each_change_once);
-    tcase_add_test(tests, tag_that_vanishes_from_a_living_agent_is_gone_after_a_wait);
-    tcase_add_test(tests, tag_that_vanishes_is_gone_with_its_agent);
-    tcase_add_test(tests, who_has_two_agents_is_gone_with_the_last);
-    tcase_add_test(tests, passes_over_tags_that_are_none_of_these);
-    tcase_add_test(tests, keeps_so_many_and_no_more);
-    tcase_add_test(tests, may_be_closed_while_it_tells);
-    tests = add_case(suite, "farewells");
-    tcase_add_loop_test(tests, farewell_precedes_the_end_of_presence, 0, 2);
-    tcase_add_loop_test(tests, may_be_closed_at_a_farewell, 0, 2);
-    tcase_add_test(tests, deletes_excess_farewells_of_its_own_agent);
-    tests = add_case(suite, "of no use");
-    tcase_add_test(tests, goes_on_without_a_list);
-    tcase_add_test(tests, goes_on_without_a_tag);
-    tcase_add_loop_test(tests, leaves_an_agent_that_talks_nonsense, 0,
-                        sizeof nonsense / sizeof *nonsense);
-    tcase_add_loop_test(tests, leaves_an_agent_that_lists_nonsense, 0,
-                        sizeof no_lists / sizeof *no_lists);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return test_run("serf presence");
 }

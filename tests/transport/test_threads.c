@@ -3,8 +3,8 @@
 // program, calls from other threads, and a process that is stopped between a look at its turn and
 // the deed.
 #include "asyncactor/strict.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -105,8 +105,11 @@ static void *read_slowly(void *context)
     return NULL;
 }
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
+CASE("threads");
+
 // Others ask meanwhile, and take the turn away again and again.
-START_TEST(a_slow_program_sees_each_tag_with_its_untag)
+TEST(a_slow_program_sees_each_tag_with_its_untag)
 {
     static struct reader readers[2];
     for (int i = 0; i < 2; i++) {
@@ -132,7 +135,6 @@ START_TEST(a_slow_program_sees_each_tag_with_its_untag)
         end_node(&readers[i].node);
     }
 }
-END_TEST
 
 // --- A strict group ------------------------------------------------------------------------------
 
@@ -152,7 +154,7 @@ static void *count_up(void *context)
 }
 
 // Calls come from several threads, and each waits for its own answer.
-START_TEST(any_thread_may_call_a_strict_group)
+TEST(any_thread_may_call_a_strict_group)
 {
     struct node node = start_node("a", actor_keep_event, NULL);
     struct actor_strict_config *config = actor_strict_config_new();
@@ -184,7 +186,6 @@ START_TEST(any_thread_may_call_a_strict_group)
     }
     end_node(&node);
 }
-END_TEST
 
 // --- A process that is stopped -------------------------------------------------------------------
 
@@ -229,7 +230,7 @@ static int look_again_and_again(void)
     return found > TRIES / 100 ? 0 : 2;
 }
 
-START_TEST(no_turn_is_found_after_its_end)
+TEST(no_turn_is_found_after_its_end)
 {
     int status = -1;
     pid_t child = fork();
@@ -245,22 +246,4 @@ START_TEST(no_turn_is_found_after_its_end)
     ck_assert(WIFEXITED(status));
     ck_assert_msg(WEXITSTATUS(status) != 2, "not in time: too few looks have found a turn");
     ck_assert_int_eq(WEXITSTATUS(status), 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("threads");
-    TCase *tests = tcase_create("threads");
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, a_slow_program_sees_each_tag_with_its_untag);
-    tcase_add_test(tests, any_thread_may_call_a_strict_group);
-    tcase_add_test(tests, no_turn_is_found_after_its_end);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
