@@ -2,6 +2,7 @@
 // UDP multicast in a network of its own: who is heard and who is refused, what is said of the
 // interface, and what is lost. What all transports have in common is in conform_udp.c.
 #include "asyncactor/transport.h"
+#include "harness/test.h"
 #include "transport/host.h"
 #include "transport/network.h"
 #include "transports/transports.h"
@@ -11,7 +12,6 @@
 #include <net/if.h>
 #include <netinet/in.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -156,7 +156,10 @@ static size_t write_letter(void *out, const char *prefix, const char *group, con
 
 // --- Who is heard ------------------------------------------------------------------------------
 
-START_TEST(agents_of_one_host_and_those_of_others_hear_each_other)
+FIXTURE(.set_up = network_set_up, .tear_down = network_tear_down, .timeout_s = 60);
+CASE("udp");
+
+TEST(agents_of_one_host_and_those_of_others_hear_each_other, .loops = 3)
 {
     const char *address = _i == 0 ? group_v4 : _i == 1 ? group_link : group_site;
     static uint8_t letter[LETTER_MAX];
@@ -177,10 +180,9 @@ START_TEST(agents_of_one_host_and_those_of_others_hear_each_other)
     }
     close(fd);
 }
-END_TEST
 
 // The kernel drops it: a burst takes no place in the queue, and is no loss.
-START_TEST(nobody_hears_itself)
+TEST(nobody_hears_itself)
 {
     enum { MESSAGES = 5000 };
     static const char packet[PACKET_MAX];
@@ -201,9 +203,8 @@ START_TEST(nobody_hears_itself)
     host_stop(&host);
     close(fd);
 }
-END_TEST
 
-START_TEST(groups_and_prefixes_of_any_length_are_apart)
+TEST(groups_and_prefixes_of_any_length_are_apart)
 {
     char longest[257];
     memset(longest, 'x', 256);
@@ -234,9 +235,8 @@ START_TEST(groups_and_prefixes_of_any_length_are_apart)
     host_stop(&hosts[0]);
     host_stop(&hosts[1]);
 }
-END_TEST
 
-START_TEST(only_the_named_interface_counts)
+TEST(only_the_named_interface_counts, .loops = 3)
 {
     const char *address = _i == 0 ? group_v4 : _i == 1 ? group_link : group_site;
     struct host hosts[4];
@@ -252,9 +252,8 @@ START_TEST(only_the_named_interface_counts)
         host_stop(&hosts[i]);
     }
 }
-END_TEST
 
-START_TEST(a_packet_of_4_kib_comes_over_a_cable_for_1500_bytes)
+TEST(a_packet_of_4_kib_comes_over_a_cable_for_1500_bytes, .loops = 2)
 {
     static const uint8_t packet[PACKET_MAX + 1];
     static uint8_t letter[LETTER_MAX];
@@ -273,9 +272,8 @@ START_TEST(a_packet_of_4_kib_comes_over_a_cable_for_1500_bytes)
     host_stop(&host);
     close(fd);
 }
-END_TEST
 
-START_TEST(ttl_is_what_it_was_told)
+TEST(ttl_is_what_it_was_told, .loops = 2)
 {
     const char *address = _i == 0 ? group_v4 : group_site;
     struct host host;
@@ -290,7 +288,6 @@ START_TEST(ttl_is_what_it_was_told)
     host_stop(&host);
     close(fd);
 }
-END_TEST
 
 // --- Who is refused ----------------------------------------------------------------------------
 
@@ -305,7 +302,7 @@ static void check_refused(struct host *host, int fd, const void *bytes, size_t l
     ck_assert_int_eq(host->messages, 0);
 }
 
-START_TEST(what_is_no_letter_is_refused_by_its_kind)
+TEST(what_is_no_letter_is_refused_by_its_kind)
 {
     static uint8_t good[LETTER_MAX], bad[LETTER_MAX];
     size_t len = write_letter(good, "actor", "g", "x");
@@ -343,10 +340,9 @@ START_TEST(what_is_no_letter_is_refused_by_its_kind)
     ck_assert_msg(contains(host.logs, "refused before closing: 1 (larger"), "%s", host.logs);
     close(fd);
 }
-END_TEST
 
 // The kernel does it, and tells the sender.
-START_TEST(what_is_sent_to_the_host_alone_is_refused)
+TEST(what_is_sent_to_the_host_alone_is_refused, .loops = 2)
 {
     const char *address = _i == 0 ? group_v4 : group_site;
     static uint8_t letter[LETTER_MAX];
@@ -373,7 +369,6 @@ START_TEST(what_is_sent_to_the_host_alone_is_refused)
     close(fd);
     close(fresh);
 }
-END_TEST
 
 // A far host of another network on the same cable.
 static int open_stranger(void)
@@ -405,7 +400,7 @@ static void meet_stranger(struct host *host, int fd)
     ck_assert_str_eq(host->last, "is it me?");
 }
 
-START_TEST(with_a_ttl_of_1_senders_are_of_this_network)
+TEST(with_a_ttl_of_1_senders_are_of_this_network)
 {
     struct host strict, lenient;
     int fd = open_stranger();
@@ -424,7 +419,6 @@ START_TEST(with_a_ttl_of_1_senders_are_of_this_network)
     host_stop(&lenient);
     close(fd);
 }
-END_TEST
 
 static const struct {
     const char *address, *iface, *ttl, *user, *sentence;
@@ -445,7 +439,7 @@ static const struct {
     {"239.1.1.1", NULL, NULL, "me", "user or password is not supported"},
 };
 
-START_TEST(what_can_never_work_is_refused_in_words)
+TEST(what_can_never_work_is_refused_in_words)
 {
     for (size_t i = 0; i < sizeof bad_urls / sizeof *bad_urls; i++) {
         struct host host;
@@ -457,7 +451,6 @@ START_TEST(what_can_never_work_is_refused_in_words)
         host_stop(&host);
     }
 }
-END_TEST
 
 // --- Interfaces --------------------------------------------------------------------------------
 
@@ -479,7 +472,8 @@ static const struct {
     {"true", "true", {"eth0 has no carrier", "eth0 has no carrier"}}, // the far end does it
 };
 
-START_TEST(tells_at_once_what_is_wrong_with_its_interface)
+TEST(tells_at_once_what_is_wrong_with_its_interface,
+     .loops = 2 * sizeof accidents / sizeof *accidents)
 {
     enum { ACCIDENTS = sizeof accidents / sizeof *accidents };
     int kind = _i % ACCIDENTS, version = _i / ACCIDENTS;
@@ -506,10 +500,9 @@ START_TEST(tells_at_once_what_is_wrong_with_its_interface)
     host_stop(&hosts[0]);
     host_stop(&hosts[1]);
 }
-END_TEST
 
 // The switch at the other end of the cable must be told again who listens.
-START_TEST(an_interface_that_comes_back_is_joined_again)
+TEST(an_interface_that_comes_back_is_joined_again)
 {
     static uint8_t letter[LETTER_MAX];
     size_t len = write_letter(letter, "actor", "g", "again");
@@ -529,9 +522,8 @@ START_TEST(an_interface_that_comes_back_is_joined_again)
     }
     host_stop(&host);
 }
-END_TEST
 
-START_TEST(another_interface_of_the_name_is_another_link)
+TEST(another_interface_of_the_name_is_another_link)
 {
     struct host host;
     start_up(&host, group_v4, "eth0");
@@ -544,9 +536,8 @@ START_TEST(another_interface_of_the_name_is_another_link)
     RUN_UNTIL(host.is_up, CABLE_MS);
     host_stop(&host);
 }
-END_TEST
 
-START_TEST(an_ipv6_address_is_used_when_it_is_found_to_be_nobody_elses)
+TEST(an_ipv6_address_is_used_when_it_is_found_to_be_nobody_elses)
 {
     struct host host;
     network_run("ip address flush dev eth0");
@@ -560,9 +551,8 @@ START_TEST(an_ipv6_address_is_used_when_it_is_found_to_be_nobody_elses)
     ck_assert_int_eq(host.downs, 1);
     host_stop(&host);
 }
-END_TEST
 
-START_TEST(ipv6_may_be_disabled)
+TEST(ipv6_may_be_disabled)
 {
     struct host host;
     network_run("echo 1 >/proc/sys/net/ipv6/conf/eth0/disable_ipv6");
@@ -573,9 +563,8 @@ START_TEST(ipv6_may_be_disabled)
     RUN_UNTIL(host.is_up, AT_ONCE_MS);
     host_stop(&host);
 }
-END_TEST
 
-START_TEST(without_a_route_and_a_name_it_waits_for_one)
+TEST(without_a_route_and_a_name_it_waits_for_one)
 {
     struct host host;
     start(&host, group_v4, NULL, "g");
@@ -585,9 +574,8 @@ START_TEST(without_a_route_and_a_name_it_waits_for_one)
     ck_assert_int_eq(host.downs, 1);
     host_stop(&host);
 }
-END_TEST
 
-START_TEST(without_a_name_the_routing_table_decides)
+TEST(without_a_name_the_routing_table_decides, .loops = 2)
 {
     const char *address = _i == 0 ? group_v4 : group_site;
     const char *route = _i == 0 ? "ip route replace default dev %s"
@@ -609,9 +597,8 @@ START_TEST(without_a_name_the_routing_table_decides)
     host_stop(&hosts[0]);
     host_stop(&hosts[1]);
 }
-END_TEST
 
-START_TEST(a_port_that_another_program_holds_is_waited_for)
+TEST(a_port_that_another_program_holds_is_waited_for)
 {
     struct sockaddr_in all = {.sin_family = AF_INET, .sin_port = htons(PORT)};
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -625,10 +612,9 @@ START_TEST(a_port_that_another_program_holds_is_waited_for)
     ck_assert_int_eq(host.downs, 1);
     host_stop(&host);
 }
-END_TEST
 
 // A lot of it, about an interface that is not ours.
-START_TEST(news_of_others_costs_little)
+TEST(news_of_others_costs_little)
 {
     struct host hosts[2];
     start_up(&hosts[0], group_v4, "eth0");
@@ -640,10 +626,9 @@ START_TEST(news_of_others_costs_little)
     host_stop(&hosts[0]);
     host_stop(&hosts[1]);
 }
-END_TEST
 
 // As much as there is no room for while the loop stands still.
-START_TEST(news_comes_again_after_some_was_lost)
+TEST(news_comes_again_after_some_was_lost)
 {
     struct host host;
     int fd = open_stranger();
@@ -659,11 +644,10 @@ START_TEST(news_comes_again_after_some_was_lost)
     host_stop(&host);
     close(fd);
 }
-END_TEST
 
 // --- What is lost ------------------------------------------------------------------------------
 
-START_TEST(what_a_full_queue_loses_is_counted)
+TEST(what_a_full_queue_loses_is_counted)
 {
     enum { MESSAGES = 6000 };
     static const char packet[PACKET_MAX];
@@ -687,9 +671,8 @@ START_TEST(what_a_full_queue_loses_is_counted)
         host_stop(&hosts[i]);
     }
 }
-END_TEST
 
-START_TEST(a_firewall_that_forbids_to_send_is_told_once)
+TEST(a_firewall_that_forbids_to_send_is_told_once)
 {
     struct host hosts[2];
     start_up(&hosts[0], group_v4, "eth0");
@@ -709,10 +692,9 @@ START_TEST(a_firewall_that_forbids_to_send_is_told_once)
     ck_assert_int_eq(hosts[0].downs, 0);
     host_stop(&hosts[1]);
 }
-END_TEST
 
 // Before the loop has heard of it.
-START_TEST(what_is_sent_to_no_network_is_an_error)
+TEST(what_is_sent_to_no_network_is_an_error, .loops = 2)
 {
     struct host host;
     start_up(&host, _i == 0 ? group_v4 : group_link, "eth0");
@@ -722,48 +704,9 @@ START_TEST(what_is_sent_to_no_network_is_an_error)
     RUN_UNTIL(host.downs == 1, AT_ONCE_MS);
     host_stop(&host);
 }
-END_TEST
-
-static Suite *make_suite(void)
-{
-    enum { ACCIDENTS = 2 * sizeof accidents / sizeof *accidents };
-    Suite *suite = suite_create("udp");
-    TCase *tests = tcase_create("udp");
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, network_set_up, network_tear_down);
-    tcase_add_loop_test(tests, agents_of_one_host_and_those_of_others_hear_each_other, 0, 3);
-    tcase_add_test(tests, nobody_hears_itself);
-    tcase_add_test(tests, groups_and_prefixes_of_any_length_are_apart);
-    tcase_add_loop_test(tests, only_the_named_interface_counts, 0, 3);
-    tcase_add_loop_test(tests, a_packet_of_4_kib_comes_over_a_cable_for_1500_bytes, 0, 2);
-    tcase_add_loop_test(tests, ttl_is_what_it_was_told, 0, 2);
-    tcase_add_test(tests, what_is_no_letter_is_refused_by_its_kind);
-    tcase_add_loop_test(tests, what_is_sent_to_the_host_alone_is_refused, 0, 2);
-    tcase_add_test(tests, with_a_ttl_of_1_senders_are_of_this_network);
-    tcase_add_test(tests, what_can_never_work_is_refused_in_words);
-    tcase_add_loop_test(tests, tells_at_once_what_is_wrong_with_its_interface, 0, ACCIDENTS);
-    tcase_add_test(tests, an_interface_that_comes_back_is_joined_again);
-    tcase_add_test(tests, another_interface_of_the_name_is_another_link);
-    tcase_add_test(tests, an_ipv6_address_is_used_when_it_is_found_to_be_nobody_elses);
-    tcase_add_test(tests, ipv6_may_be_disabled);
-    tcase_add_test(tests, without_a_route_and_a_name_it_waits_for_one);
-    tcase_add_loop_test(tests, without_a_name_the_routing_table_decides, 0, 2);
-    tcase_add_test(tests, a_port_that_another_program_holds_is_waited_for);
-    tcase_add_test(tests, news_of_others_costs_little);
-    tcase_add_test(tests, news_comes_again_after_some_was_lost);
-    tcase_add_test(tests, what_a_full_queue_loses_is_counted);
-    tcase_add_test(tests, a_firewall_that_forbids_to_send_is_told_once);
-    tcase_add_loop_test(tests, what_is_sent_to_no_network_is_an_error, 0, 2);
-    suite_add_tcase(suite, tests);
-    return suite;
-}
 
 int main(void)
 {
     network_need();
-    SRunner *runner = srunner_create(make_suite());
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return test_run("udp");
 }

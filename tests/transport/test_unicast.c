@@ -2,6 +2,7 @@
 // UDP with listed peers, in network and mount namespaces: the list, source addresses, name lookups
 // and reachability. conform_unicast.c covers what all transports have in common.
 #include "base/os/endpoint.h"
+#include "harness/test.h"
 #include "transport/host.h"
 #include "transport/network.h"
 #include "transports/transports.h"
@@ -140,6 +141,9 @@ static ssize_t receive_far(int fd, char source[NI_MAXHOST])
 
 // --- The list ----------------------------------------------------------------------------------
 
+FIXTURE(.set_up = network_set_up, .tear_down = network_tear_down, .timeout_s = 60);
+CASE("unicast");
+
 static const struct {
     const char *address, *peer, *message;
 } bad_urls[] = {
@@ -161,7 +165,7 @@ static const struct {
     {"myself", "a", "must be 0.0.0.0"},
 };
 
-START_TEST(a_bad_list_is_refused)
+TEST(a_bad_list_is_refused)
 {
     for (size_t i = 0; i < sizeof bad_urls / sizeof *bad_urls; i++) {
         struct node a;
@@ -172,9 +176,8 @@ START_TEST(a_bad_list_is_refused)
         host_stop(&a.host);
     }
 }
-END_TEST
 
-START_TEST(an_unlisted_sender_is_refused)
+TEST(an_unlisted_sender_is_refused, .loops = 2)
 {
     struct node a, b, stranger;
     start_up(&a, "127.0.0.1", 0, PEERS("127.0.0.2", "127.0.0.1", "127.0.0.2:7777"));
@@ -192,9 +195,8 @@ START_TEST(an_unlisted_sender_is_refused)
     host_stop(&b.host);
     host_stop(&stranger.host);
 }
-END_TEST
 
-START_TEST(with_a_key_a_listed_host_may_send_from_any_port)
+TEST(with_a_key_a_listed_host_may_send_from_any_port)
 {
     struct node a, listed, translated, stranger;
     prepare(&a, "127.0.0.1", 0, PEERS("127.0.0.2"));
@@ -219,7 +221,6 @@ START_TEST(with_a_key_a_listed_host_may_send_from_any_port)
     host_stop(&translated.host);
     host_stop(&stranger.host);
 }
-END_TEST
 
 // The kernel would choose the host's other address in the first two rows.
 static const struct {
@@ -232,7 +233,7 @@ static const struct {
     {AF_INET6, "true", "fe80::1%eth0", "[fe80::2%eth0]:7777", "fe80::1"},
 };
 
-START_TEST(a_full_packet_comes_from_the_listed_address)
+TEST(a_full_packet_comes_from_the_listed_address, .loops = sizeof sources / sizeof *sources)
 {
     static const char packet[4096];
     struct node a;
@@ -246,7 +247,6 @@ START_TEST(a_full_packet_comes_from_the_listed_address)
     host_stop(&a.host);
     close(fd);
 }
-END_TEST
 
 // The peer list has only a loopback address of this host, and the kernel prefers `usual`.
 static const struct {
@@ -272,7 +272,7 @@ static void check_source(struct node *node, int fd, const char *expected)
     ck_assert_str_eq(source, expected);
 }
 
-START_TEST(source_is_the_address_to_which_the_peer_sends)
+TEST(source_is_the_address_to_which_the_peer_sends, .loops = sizeof aliases / sizeof *aliases)
 {
     struct node a;
     int fd = open_far(aliases[_i].family);
@@ -290,10 +290,9 @@ START_TEST(source_is_the_address_to_which_the_peer_sends)
     host_stop(&a.host);
     close(fd);
 }
-END_TEST
 
 // Each host sends from its first address, and the other host lists only the second.
-START_TEST(hosts_meet_though_both_default_to_an_unlisted_source)
+TEST(hosts_meet_though_both_default_to_an_unlisted_source)
 {
     struct node a;
     char source[NI_MAXHOST];
@@ -309,7 +308,6 @@ START_TEST(hosts_meet_though_both_default_to_an_unlisted_source)
     host_stop(&a.host);
     close(fd);
 }
-END_TEST
 
 // No host responds to ARP or neighbour discovery for the first two peers of each row.
 static const struct {
@@ -321,7 +319,7 @@ static const struct {
     {AF_INET6, "::", {"fd77::50", "fd77::51", "fd77::2"}},
 };
 
-START_TEST(dead_peers_cost_a_living_peer_no_datagram)
+TEST(dead_peers_cost_a_living_peer_no_datagram, .loops = sizeof dead_peers / sizeof *dead_peers)
 {
     static const char packet[4096];
     struct node a, second;
@@ -352,9 +350,8 @@ START_TEST(dead_peers_cost_a_living_peer_no_datagram)
     host_stop(&second.host);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_port_in_use_is_waited_for)
+TEST(a_port_in_use_is_waited_for)
 {
     struct node a, b;
     start_up(&a, "0.0.0.0", 0, PEERS("10.77.0.2"));
@@ -364,9 +361,8 @@ START_TEST(a_port_in_use_is_waited_for)
     RUN_UNTIL(b.host.is_up, SOON_MS);
     host_stop(&b.host);
 }
-END_TEST
 
-START_TEST(the_link_is_down_while_no_peer_has_a_route)
+TEST(the_link_is_down_while_no_peer_has_a_route)
 {
     struct node a;
     start(&a, "0.0.0.0", 0, PEERS("10.77.0.1", "10.99.0.2"));
@@ -376,11 +372,10 @@ START_TEST(the_link_is_down_while_no_peer_has_a_route)
     ck_assert_str_eq(transport_udp.other_end(a.host.transport), "10.99.0.2");
     host_stop(&a.host);
 }
-END_TEST
 
 // --- Names -------------------------------------------------------------------------------------
 
-START_TEST(a_peer_that_moves_is_found_when_it_sends)
+TEST(a_peer_that_moves_is_found_when_it_sends)
 {
     struct node a, b;
     use_hosts("127.0.0.2 a\n127.0.0.3 b\n", "hosts: files\n");
@@ -395,9 +390,8 @@ START_TEST(a_peer_that_moves_is_found_when_it_sends)
     host_stop(&a.host);
     host_stop(&b.host);
 }
-END_TEST
 
-START_TEST(names_are_resolved_again_and_a_failure_keeps_the_address)
+TEST(names_are_resolved_again_and_a_failure_keeps_the_address)
 {
     struct node a, b, c;
     use_hosts("127.0.0.3 b\n127.0.0.9 c\n", "hosts: files\n");
@@ -414,9 +408,8 @@ START_TEST(names_are_resolved_again_and_a_failure_keeps_the_address)
     host_stop(&b.host);
     host_stop(&c.host);
 }
-END_TEST
 
-START_TEST(a_host_with_both_families_gets_one_copy)
+TEST(a_host_with_both_families_gets_one_copy)
 {
     struct node a, b;
     use_hosts("10.77.0.1 here\nfd77::1 here\n", "hosts: files\n");
@@ -429,9 +422,8 @@ START_TEST(a_host_with_both_families_gets_one_copy)
     host_stop(&a.host);
     host_stop(&b.host);
 }
-END_TEST
 
-START_TEST(without_a_name_service_a_node_does_not_start_alone)
+TEST(without_a_name_service_a_node_does_not_start_alone)
 {
     struct node a;
     use_hosts("10.77.0.1 a\n", "hosts: files dns\n");
@@ -443,7 +435,6 @@ START_TEST(without_a_name_service_a_node_does_not_start_alone)
     RUN_UNTIL(a.host.is_up, 2 * SOON_MS);
     host_stop(&a.host);
 }
-END_TEST
 
 static void start_with_state(struct node *node, const char *directory)
 {
@@ -467,7 +458,7 @@ static bool file_contains(const char *path, const char *part)
 }
 
 // The name server of the second start receives queries and never responds.
-START_TEST(stored_addresses_start_the_link_without_a_name_service)
+TEST(stored_addresses_start_the_link_without_a_name_service)
 {
     struct node a, b;
     struct endpoint server;
@@ -498,9 +489,8 @@ START_TEST(stored_addresses_start_the_link_without_a_name_service)
     close(fd);
     ck_assert(remove_tree(directory));
 }
-END_TEST
 
-START_TEST(unwritable_state_directory_is_logged_and_the_link_works)
+TEST(unwritable_state_directory_is_logged_and_the_link_works)
 {
     struct node a, stranger;
     use_hosts("127.0.0.2 a\n127.0.0.3 b\n", "hosts: files\n");
@@ -512,7 +502,6 @@ START_TEST(unwritable_state_directory_is_logged_and_the_link_works)
     host_stop(&a.host);
     host_stop(&stranger.host);
 }
-END_TEST
 
 static void start_with_guests(struct node *node)
 {
@@ -523,7 +512,7 @@ static void start_with_guests(struct node *node)
     RUN_UNTIL(node->host.is_up, SOON_MS);
 }
 
-START_TEST(a_guest_is_heard_and_answered)
+TEST(a_guest_is_heard_and_answered)
 {
     struct node a, guest;
     start_with_guests(&a);
@@ -536,9 +525,8 @@ START_TEST(a_guest_is_heard_and_answered)
     host_stop(&guest.host);
     host_stop(&a.host);
 }
-END_TEST
 
-START_TEST(a_quiet_guest_sends_keepalives)
+TEST(a_quiet_guest_sends_keepalives)
 {
     struct node a, guest;
     start_with_guests(&a);
@@ -549,9 +537,8 @@ START_TEST(a_quiet_guest_sends_keepalives)
     host_stop(&guest.host);
     host_stop(&a.host);
 }
-END_TEST
 
-START_TEST(a_full_list_of_guests_admits_one_when_another_closes)
+TEST(a_full_list_of_guests_admits_one_when_another_closes)
 {
     static struct node a, guests[GUESTS_MAX + 1];
     struct node *last = &guests[GUESTS_MAX];
@@ -570,40 +557,9 @@ START_TEST(a_full_list_of_guests_admits_one_when_another_closes)
     }
     host_stop(&a.host);
 }
-END_TEST
 
 int main(void)
 {
     network_need();
-    Suite *suite = suite_create("unicast");
-    TCase *tests = tcase_create("unicast");
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, network_set_up, network_tear_down);
-    tcase_add_test(tests, a_bad_list_is_refused);
-    tcase_add_loop_test(tests, an_unlisted_sender_is_refused, 0, 2);
-    tcase_add_loop_test(tests, a_full_packet_comes_from_the_listed_address, 0,
-                        sizeof sources / sizeof *sources);
-    tcase_add_loop_test(tests, dead_peers_cost_a_living_peer_no_datagram, 0,
-                        sizeof dead_peers / sizeof *dead_peers);
-    tcase_add_loop_test(tests, source_is_the_address_to_which_the_peer_sends, 0,
-                        sizeof aliases / sizeof *aliases);
-    tcase_add_test(tests, hosts_meet_though_both_default_to_an_unlisted_source);
-    tcase_add_test(tests, with_a_key_a_listed_host_may_send_from_any_port);
-    tcase_add_test(tests, a_guest_is_heard_and_answered);
-    tcase_add_test(tests, a_quiet_guest_sends_keepalives);
-    tcase_add_test(tests, a_full_list_of_guests_admits_one_when_another_closes);
-    tcase_add_test(tests, a_port_in_use_is_waited_for);
-    tcase_add_test(tests, the_link_is_down_while_no_peer_has_a_route);
-    tcase_add_test(tests, a_peer_that_moves_is_found_when_it_sends);
-    tcase_add_test(tests, names_are_resolved_again_and_a_failure_keeps_the_address);
-    tcase_add_test(tests, a_host_with_both_families_gets_one_copy);
-    tcase_add_test(tests, without_a_name_service_a_node_does_not_start_alone);
-    tcase_add_test(tests, stored_addresses_start_the_link_without_a_name_service);
-    tcase_add_test(tests, unwritable_state_directory_is_logged_and_the_link_works);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return test_run("unicast");
 }
