@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Absence that was announced (S5): who has gone keeps its place, and the others theirs, until it is
 // to be back.
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define COUNT(list) (sizeof(list) / sizeof *(list))
@@ -59,25 +58,26 @@ static void b_is_lost(void)
 
 static void (*const ways_out[])(void) = {b_says_good_bye, b_is_lost};
 
-START_TEST(s5_who_goes_meanwhile_is_told_of_to_nobody)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("S5: away");
+
+TEST(s5_who_goes_meanwhile_is_told_of_to_nobody, .loops = COUNT(ways_out))
 {
     settled();
     ways_out[_i]();
     expect(s, "");
 }
-END_TEST
 
-START_TEST(s5_the_others_keep_their_index_and_it_is_named_in_its_place)
+TEST(s5_the_others_keep_their_index_and_it_is_named_in_its_place, .loops = COUNT(ways_out))
 {
     settled();
     ways_out[_i]();
     at(s, 27); // it holds
     expect_line(s, "> view 7 by a settled: a m b away 0 0 52");
 }
-END_TEST
 
 // The others have read the will first, and dropped b. Its last messages arrive after their list.
-START_TEST(s5_absence_brings_no_unlisted_node_back_into_the_list)
+TEST(s5_absence_brings_no_unlisted_node_back_into_the_list, .loops = COUNT(ways_out))
 {
     settled();
     hear_view(s, 8, "a", false, "a m");
@@ -87,9 +87,8 @@ START_TEST(s5_absence_brings_no_unlisted_node_back_into_the_list)
     ck_assert(happened("> view 8 by a"));
     ck_assert(!happened("> view 9"));
 }
-END_TEST
 
-START_TEST(s5_it_has_no_turn_meanwhile)
+TEST(s5_it_has_no_turn_meanwhile, .loops = COUNT(ways_out))
 {
     join(s, "ab", hear_ping, 0, "b a");
     hear_away(s, "b", 60);
@@ -98,9 +97,8 @@ START_TEST(s5_it_has_no_turn_meanwhile)
     at(s, 7);
     ck_assert(happened("> ping m b a"));
 }
-END_TEST
 
-START_TEST(s5_it_expires_when_its_time_has_passed)
+TEST(s5_it_expires_when_its_time_has_passed, .loops = COUNT(ways_out))
 {
     settled();
     ways_out[_i]();
@@ -111,9 +109,8 @@ START_TEST(s5_it_expires_when_its_time_has_passed)
     at(s, 95);
     ck_assert(happened(" by m: a m\n"));
 }
-END_TEST
 
-START_TEST(s5_then_the_index_is_given_up)
+TEST(s5_then_the_index_is_given_up)
 {
     settled();
     enable(s, false);
@@ -126,7 +123,6 @@ START_TEST(s5_then_the_index_is_given_up)
     expect(s, "23.000 leave b expired\n"
               "23.000 settling\n");
 }
-END_TEST
 
 static void b_says_init(void)
 {
@@ -150,7 +146,7 @@ static void b_is_connected(void)
 
 static void (*const ways_in[])(void) = {b_says_init, b_says_vers, b_takes_a_turn, b_is_connected};
 
-START_TEST(s5_when_it_is_heard_again_nothing_is_told)
+TEST(s5_when_it_is_heard_again_nothing_is_told, .loops = COUNT(ways_in))
 {
     settled();
     b_says_good_bye();
@@ -164,9 +160,8 @@ START_TEST(s5_when_it_is_heard_again_nothing_is_told)
     at(s, 85);
     ck_assert(!happened("leave b"));
 }
-END_TEST
 
-START_TEST(s5_and_it_is_over)
+TEST(s5_and_it_is_over, .loops = COUNT(ways_in))
 {
     settled();
     b_says_good_bye();
@@ -177,9 +172,8 @@ START_TEST(s5_and_it_is_over)
     gone(s, "b");
     expect_line(s, "leave b lost");
 }
-END_TEST
 
-START_TEST(s5_what_was_in_flight_when_it_left_is_no_return)
+TEST(s5_what_was_in_flight_when_it_left_is_no_return)
 {
     settled();
     b_says_good_bye();
@@ -190,9 +184,8 @@ START_TEST(s5_what_was_in_flight_when_it_left_is_no_return)
     at(s, 85);
     expect_line(s, "leave b expired");
 }
-END_TEST
 
-START_TEST(s5_who_takes_it_back_leaves_when_it_goes)
+TEST(s5_who_takes_it_back_leaves_when_it_goes)
 {
     settled();
     at(s, 24);
@@ -201,9 +194,8 @@ START_TEST(s5_who_takes_it_back_leaves_when_it_goes)
     b_is_lost();
     expect_line(s, "leave b lost");
 }
-END_TEST
 
-START_TEST(s5_who_does_not_go_is_not_away)
+TEST(s5_who_does_not_go_is_not_away)
 {
     settled();
     at(s, 85);
@@ -211,17 +203,15 @@ START_TEST(s5_who_does_not_go_is_not_away)
     b_is_lost();
     expect_line(s, "leave b lost");
 }
-END_TEST
 
-START_TEST(s5_the_last_word_counts)
+TEST(s5_the_last_word_counts)
 {
     settled();
     hear_left_for(s, "b", 0);
     expect_line(s, "leave b left");
 }
-END_TEST
 
-START_TEST(s5_of_several_each_expires_at_its_own_time)
+TEST(s5_of_several_each_expires_at_its_own_time)
 {
     settled();
     hear_left_for(s, "b", 60);
@@ -235,9 +225,8 @@ START_TEST(s5_of_several_each_expires_at_its_own_time)
     at(s, 79);
     expect_line(s, "leave b expired");
 }
-END_TEST
 
-START_TEST(s5_who_sleeps_reads_first_what_waits)
+TEST(s5_who_sleeps_reads_first_what_waits)
 {
     settled();
     b_says_good_bye();
@@ -247,9 +236,8 @@ START_TEST(s5_who_sleeps_reads_first_what_waits)
     at(s, 125);
     ck_assert(!happened("leave b"));
 }
-END_TEST
 
-START_TEST(s5_without_a_link_nobody_expires)
+TEST(s5_without_a_link_nobody_expires)
 {
     settled();
     b_says_good_bye();
@@ -260,10 +248,9 @@ START_TEST(s5_without_a_link_nobody_expires)
     link_up(s);
     expect_line(s, "leave b expired");
 }
-END_TEST
 
 // b enters, and from then on z is expected in every other slot, where there are no hints.
-START_TEST(s5_who_is_silent_is_away_as_well)
+TEST(s5_who_is_silent_is_away_as_well)
 {
     join(s, "abz", hear_ping, 0, "a");
     hear_away(s, "z", 60);
@@ -279,10 +266,9 @@ START_TEST(s5_who_is_silent_is_away_as_well)
     at(s, 62);
     expect_line(s, "leave z expired");
 }
-END_TEST
 
 // H4: whoever takes no turns expects nobody, and so misses nobody.
-START_TEST(s5_who_is_unseen_for_long_is_away_as_well)
+TEST(s5_who_is_unseen_for_long_is_away_as_well)
 {
     at(s, 1);
     link_up(s);
@@ -297,7 +283,6 @@ START_TEST(s5_who_is_unseen_for_long_is_away_as_well)
     at(s, 2001);
     expect_line(s, "leave b expired");
 }
-END_TEST
 
 // --- By a view -----------------------------------------------------------------------------------
 
@@ -307,7 +292,7 @@ static void hear_b_away(int64_t view, uint32_t away_s)
                  &(struct members){.away_s = (const uint32_t[]){0, 0, away_s}});
 }
 
-START_TEST(s5_a_newcomer_takes_the_views_word)
+TEST(s5_a_newcomer_takes_the_views_word)
 {
     join(s, "a", hear_ping, 0, "a");
     at(s, 10);
@@ -327,10 +312,9 @@ START_TEST(s5_a_newcomer_takes_the_views_word)
     at(s, 58);
     expect_line(s, "settling");
 }
-END_TEST
 
 // Also when its host has run for less than 2 gap.
-START_TEST(s5_who_has_seen_it_go_takes_it_too)
+TEST(s5_who_has_seen_it_go_takes_it_too, .loops = 2)
 {
     join(s, "ab", hear_ping, 0, "a b");
     hear_left(s, "b", 5);
@@ -344,9 +328,8 @@ START_TEST(s5_who_has_seen_it_go_takes_it_too)
     hear_view(s, 7, "a", true, "a m b"); // true for who knows that b is only away
     expect_line(s, "settled 2/3 7 by a: a m b");
 }
-END_TEST
 
-START_TEST(s5_but_not_of_one_that_is_there)
+TEST(s5_but_not_of_one_that_is_there)
 {
     settled();
     hear_b_away(7, 40);
@@ -356,10 +339,9 @@ START_TEST(s5_but_not_of_one_that_is_there)
     gone(s, "b");
     expect_line(s, "leave b lost");
 }
-END_TEST
 
 // Or no view would ever be without it: others count a little longer.
-START_TEST(s5_what_is_over_for_one_is_over)
+TEST(s5_what_is_over_for_one_is_over)
 {
     settled();
     hear_left_for(s, "b", 3);
@@ -370,9 +352,8 @@ START_TEST(s5_what_is_over_for_one_is_over)
     at(s, 27);
     expect_line(s, "> view 8 by m: a m");
 }
-END_TEST
 
-START_TEST(s5_a_view_changes_no_time_that_is_known)
+TEST(s5_a_view_changes_no_time_that_is_known, .loops = 2)
 {
     settled();
     hear_left_for(s, "b", 10);
@@ -382,11 +363,10 @@ START_TEST(s5_a_view_changes_no_time_that_is_known)
     at(s, 29);
     expect_line(s, "leave b expired");
 }
-END_TEST
 
 // --- Oneself -------------------------------------------------------------------------------------
 
-START_TEST(s5_every_vers_tells_what_is_left)
+TEST(s5_every_vers_tells_what_is_left)
 {
     settled();
     away(s, 90);
@@ -396,9 +376,8 @@ START_TEST(s5_every_vers_tells_what_is_left)
     stop(s);
     expect_line(s, "> vers left away 74");
 }
-END_TEST
 
-START_TEST(s5_until_it_is_taken_back_or_over)
+TEST(s5_until_it_is_taken_back_or_over)
 {
     settled();
     away(s, 90);
@@ -410,18 +389,16 @@ START_TEST(s5_until_it_is_taken_back_or_over)
     stop(s);
     expect_line(s, "> vers left");
 }
-END_TEST
 
-START_TEST(s5_who_ends_gives_its_index_up)
+TEST(s5_who_ends_gives_its_index_up)
 {
     settled();
     away(s, 90);
     stop(s);
     expect_line(s, "settling");
 }
-END_TEST
 
-START_TEST(what_is_known_of_the_others_can_be_asked)
+TEST(what_is_known_of_the_others_can_be_asked)
 {
     struct member_status a, b;
     settled();
@@ -435,57 +412,4 @@ START_TEST(what_is_known_of_the_others_can_be_asked)
     ck_assert(!b.is_unready);
     at(s, 80);
     ck_assert(!knows(s, "b", &b));
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static Suite *away_suite(void)
-{
-    Suite *suite = suite_create("away");
-    TCase *tests = add_case(suite, "S5: away");
-    tcase_add_loop_test(tests, s5_who_goes_meanwhile_is_told_of_to_nobody, 0, COUNT(ways_out));
-    tcase_add_loop_test(tests, s5_the_others_keep_their_index_and_it_is_named_in_its_place, 0,
-                        COUNT(ways_out));
-    tcase_add_loop_test(tests, s5_absence_brings_no_unlisted_node_back_into_the_list, 0,
-                        COUNT(ways_out));
-    tcase_add_loop_test(tests, s5_it_has_no_turn_meanwhile, 0, COUNT(ways_out));
-    tcase_add_loop_test(tests, s5_it_expires_when_its_time_has_passed, 0, COUNT(ways_out));
-    tcase_add_test(tests, s5_then_the_index_is_given_up);
-    tcase_add_loop_test(tests, s5_when_it_is_heard_again_nothing_is_told, 0, COUNT(ways_in));
-    tcase_add_loop_test(tests, s5_and_it_is_over, 0, COUNT(ways_in));
-    tcase_add_test(tests, s5_what_was_in_flight_when_it_left_is_no_return);
-    tcase_add_test(tests, s5_who_takes_it_back_leaves_when_it_goes);
-    tcase_add_test(tests, s5_who_does_not_go_is_not_away);
-    tcase_add_test(tests, s5_the_last_word_counts);
-    tcase_add_test(tests, s5_of_several_each_expires_at_its_own_time);
-    tcase_add_test(tests, s5_who_sleeps_reads_first_what_waits);
-    tcase_add_test(tests, s5_without_a_link_nobody_expires);
-    tcase_add_test(tests, s5_who_is_silent_is_away_as_well);
-    tcase_add_test(tests, s5_who_is_unseen_for_long_is_away_as_well);
-    tcase_add_test(tests, s5_a_newcomer_takes_the_views_word);
-    tcase_add_loop_test(tests, s5_who_has_seen_it_go_takes_it_too, 0, 2);
-    tcase_add_test(tests, s5_but_not_of_one_that_is_there);
-    tcase_add_test(tests, s5_what_is_over_for_one_is_over);
-    tcase_add_loop_test(tests, s5_a_view_changes_no_time_that_is_known, 0, 2);
-    tcase_add_test(tests, s5_every_vers_tells_what_is_left);
-    tcase_add_test(tests, s5_until_it_is_taken_back_or_over);
-    tcase_add_test(tests, s5_who_ends_gives_its_index_up);
-    tcase_add_test(tests, what_is_known_of_the_others_can_be_asked);
-    return suite;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(away_suite());
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

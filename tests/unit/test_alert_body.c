@@ -4,8 +4,8 @@
 #include "daemon/alerts/alert_body.h"
 #include "daemon/alerts/alert_text.h"
 #include "daemon/config/register_settings.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <string.h>
 
 enum { VIEWS_MAX = 1000, NOW_MS = 1000000 };
@@ -146,7 +146,10 @@ static void tear_down(void)
     json_decref(body);
 }
 
-START_TEST(site_is_named_only_if_nobody_is_left_there)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("text");
+
+TEST(site_is_named_only_if_nobody_is_left_there)
 {
     add(1, "p", NAME_ONLINE, north);
     add(2, "p", NAME_OFFLINE, south);
@@ -158,18 +161,16 @@ START_TEST(site_is_named_only_if_nobody_is_left_there)
     add(1, "p", NAME_ASLEEP, south);
     ck_assert_str_eq(text(), "g: 5 of 7 are missing. New: p5, p4, p3, p2. Still missing: p1.");
 }
-END_TEST
 
-START_TEST(shared_version_hides_no_site)
+TEST(shared_version_hides_no_site)
 {
     add(3, "p", NAME_OFFLINE, south);
     add(4, "p", NAME_OFFLINE, north);
     ck_assert_str_eq(text(), "g: 7 of 7 are missing. New: all 7 with version=1, all 4 with "
                              "site=north, all 3 with site=south.");
 }
-END_TEST
 
-START_TEST(only_a_present_name_is_back)
+TEST(only_a_present_name_is_back)
 {
     add(2, "p", NAME_ONLINE, NULL);
     add(1, "p", NAME_OFFLINE, NULL);
@@ -183,9 +184,8 @@ START_TEST(only_a_present_name_is_back)
                      "retired. No longer expected: p2.");
     ck_assert_uint_eq(size_of("back"), 2);
 }
-END_TEST
 
-START_TEST(returning_site_is_named)
+TEST(returning_site_is_named)
 {
     add(1, "p", NAME_ONLINE, north);
     add(4, "p", NAME_ONLINE, south);
@@ -201,9 +201,8 @@ START_TEST(returning_site_is_named)
     ck_assert_str_eq(text(), "g: 1 of 6 is missing. Back: 4 with site=south after 15 min to 2 h. "
                              "Still missing: p5.");
 }
-END_TEST
 
-START_TEST(each_absence_has_its_own_length)
+TEST(each_absence_has_its_own_length)
 {
     add(2, "p", NAME_ONLINE, NULL);
     report("p0", 900);
@@ -217,9 +216,8 @@ START_TEST(each_absence_has_its_own_length)
     change_after(360, 0, NAME_OFFLINE);
     ck_assert_str_eq(text(), "g: 1 of 2 is missing. Keeps leaving: p0 (now missing for 6 min).");
 }
-END_TEST
 
-START_TEST(muted_names_stay_in_sight)
+TEST(muted_names_stay_in_sight)
 {
     add(1, "p", NAME_ONLINE, NULL);
     add(1, "p", NAME_OFFLINE, NULL);
@@ -236,9 +234,8 @@ START_TEST(muted_names_stay_in_sight)
     views[1].is_missing = true;
     ck_assert_str_eq(text(), "g: 1 of 2 is missing. No longer muted: p1.");
 }
-END_TEST
 
-START_TEST(agent_names_the_limits_of_its_view)
+TEST(agent_names_the_limits_of_its_view)
 {
     add(1, "p", NAME_ONLINE, NULL);
     add(1, "p", NAME_OFFLINE, NULL);
@@ -256,9 +253,8 @@ START_TEST(agent_names_the_limits_of_its_view)
     ck_assert(json_is_true(json_object_get(body, "blind")));
     ck_assert_uint_eq(size_of("gone"), 0);
 }
-END_TEST
 
-START_TEST(still_missing_site_is_named)
+TEST(still_missing_site_is_named)
 {
     add(1, "p", NAME_ONLINE, north);
     add(3, "p", NAME_OFFLINE, south);
@@ -275,9 +271,8 @@ START_TEST(still_missing_site_is_named)
     ck_assert_str_eq(text(),
                      "g: 5 of 6 are missing. New: p5. Still missing: 3 with site=south, p4.");
 }
-END_TEST
 
-START_TEST(site_that_was_away_is_named)
+TEST(site_that_was_away_is_named)
 {
     add(1, "p", NAME_ONLINE, north);
     add(4, "p", NAME_ONLINE, south);
@@ -290,9 +285,8 @@ START_TEST(site_that_was_away_is_named)
     }
     ck_assert_str_eq(text(), "g: all 5 are there. Was away: 3 with site=south for 60 s.");
 }
-END_TEST
 
-START_TEST(name_with_a_pending_leave_is_not_back)
+TEST(name_with_a_pending_leave_is_not_back)
 {
     add(2, "p", NAME_ONLINE, NULL);
     report("p0", 900);
@@ -300,9 +294,8 @@ START_TEST(name_with_a_pending_leave_is_not_back)
     ck_assert_str_eq(text(), "g: nobody is missing.");
     ck_assert_uint_eq(size_of("back"), 0);
 }
-END_TEST
 
-START_TEST(name_in_its_grace_is_unheard)
+TEST(name_in_its_grace_is_unheard)
 {
     add(3, "p", NAME_ONLINE, NULL);
     add(1, "p", NAME_ASLEEP, NULL);
@@ -321,9 +314,8 @@ START_TEST(name_in_its_grace_is_unheard)
     change_after(0, 2, NAME_OFFLINE);
     ck_assert_str_eq(text(), "g: 1 of 4 is missing. New: p2.");
 }
-END_TEST
 
-START_TEST(lists_and_text_are_bounded)
+TEST(lists_and_text_are_bounded)
 {
     static const char prefix[] = "üüüüüüüüüüüüüüüüüüüüüüüüü";
     add(200, prefix, NAME_ONLINE, NULL);
@@ -341,9 +333,8 @@ START_TEST(lists_and_text_are_bounded)
     ck_assert_str_eq(json_string_value(json_array_get(json_object_get(body, "names"), 99)),
                      names[700]);
 }
-END_TEST
 
-START_TEST(names_and_tags_add_no_markup)
+TEST(names_and_tags_add_no_markup)
 {
     add(3, "p", NAME_OFFLINE, "{\"tags\":{\"*a*\":\"<!here>\\n\\u2028\\u0085\\u202e`\\\\n\"}}");
     add(1, "@all [x](http://y) _z_ #c&", NAME_OFFLINE, NULL);
@@ -351,9 +342,8 @@ START_TEST(names_and_tags_add_no_markup)
     ck_assert_str_eq(text(), "g: 5 of 5 are missing. New: all 3 with ?a?=??here???????n, "
                              "Küche_a-b.c:4, ?all ?x?(http?//y) ?z? ?c?3.");
 }
-END_TEST
 
-START_TEST(letters_outside_ascii_are_letters)
+TEST(letters_outside_ascii_are_letters)
 {
     static const char *const words[] = {"Küche_Öfen", "café_1", "насос_7:б", "厨房_炉"};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
@@ -361,32 +351,4 @@ START_TEST(letters_outside_ascii_are_letters)
     }
     ck_assert_str_eq(alert_word("«_é_» a×_b、_c é_").text, "«?é?» a×?b、?c é?");
     ck_assert_str_eq(alert_word("\xc3_x_\xc3").text, "??x??");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("alert_body");
-    TCase *tests = tcase_create("text");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, site_is_named_only_if_nobody_is_left_there);
-    tcase_add_test(tests, shared_version_hides_no_site);
-    tcase_add_test(tests, only_a_present_name_is_back);
-    tcase_add_test(tests, returning_site_is_named);
-    tcase_add_test(tests, each_absence_has_its_own_length);
-    tcase_add_test(tests, muted_names_stay_in_sight);
-    tcase_add_test(tests, agent_names_the_limits_of_its_view);
-    tcase_add_test(tests, still_missing_site_is_named);
-    tcase_add_test(tests, site_that_was_away_is_named);
-    tcase_add_test(tests, name_with_a_pending_leave_is_not_back);
-    tcase_add_test(tests, name_in_its_grace_is_unheard);
-    tcase_add_test(tests, lists_and_text_are_bounded);
-    tcase_add_test(tests, names_and_tags_add_no_markup);
-    tcase_add_test(tests, letters_outside_ascii_are_letters);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

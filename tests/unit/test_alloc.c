@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // No memory is allocated between a beacon's bytes and the answer's: decode, step, record and
 // encode. The linker puts the functions below in the place of malloc() and its kin.
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/engine.h"
 #include "core/wire/codec.h"
+#include "harness/test.h"
 #include "lib/recorder/recorder.h"
 
 enum { NODES = 5, NAMES = 4, BEACONS = 1000 };
@@ -108,7 +108,9 @@ static unsigned run_timers(struct engine *engine, struct recorder *recorder, int
     return sends;
 }
 
-START_TEST(a_beacon_allocates_nothing)
+CASE("alloc");
+
+TEST(a_beacon_allocates_nothing)
 {
     static struct effects fx;
     static struct message m;
@@ -137,10 +139,9 @@ START_TEST(a_beacon_allocates_nothing)
     recorder_free(recorder);
     free(memory);
 }
-END_TEST
 
 // The counter counts, so that the test above can fail.
-START_TEST(an_allocation_is_counted)
+TEST(an_allocation_is_counted)
 {
     allocations = 0;
     void *volatile blocks[] = {malloc(1), calloc(1, 1), realloc(NULL, 1)};
@@ -148,19 +149,4 @@ START_TEST(an_allocation_is_counted)
     for (size_t i = 0; i < 3; i++) {
         free(blocks[i]);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("alloc");
-    TCase *tcase = tcase_create("alloc");
-    tcase_add_test(tcase, a_beacon_allocates_nothing);
-    tcase_add_test(tcase, an_allocation_is_counted);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

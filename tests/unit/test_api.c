@@ -4,8 +4,8 @@
 // The linker puts the functions below in the place of malloc() and its kin.
 #include "asyncactor/actor.h"
 #include "fake.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <jansson.h>
 #include <malloc.h>
 #include <stdio.h>
@@ -156,7 +156,10 @@ static bool live(void)
 
 // --- The tests -----------------------------------------------------------------------------------
 
-START_TEST(every_allocation_may_fail)
+FIXTURE(.timeout_s = 60);
+CASE("api");
+
+TEST(every_allocation_may_fail)
 {
     int failed = 0, number = 0;
     json_set_alloc_funcs(__wrap_malloc, free);
@@ -172,7 +175,6 @@ START_TEST(every_allocation_may_fail)
     ck_assert_int_gt(failed, 5);
     json_set_alloc_funcs(malloc, free);
 }
-END_TEST
 
 static void check_refused(const int *results, size_t count)
 {
@@ -181,7 +183,7 @@ static void check_refused(const int *results, size_t count)
     }
 }
 
-START_TEST(null_is_no_setting)
+TEST(null_is_no_setting)
 {
     struct actor_link *link;
     struct actor *actor;
@@ -225,9 +227,8 @@ START_TEST(null_is_no_setting)
     actor_config_free(config);
     actor_link_config_free(to);
 }
-END_TEST
 
-START_TEST(null_is_no_link_and_no_actor)
+TEST(null_is_no_link_and_no_actor)
 {
     const struct actor_event *event;
     struct actor_config *config = actor_config_new();
@@ -264,9 +265,8 @@ START_TEST(null_is_no_link_and_no_actor)
     check_refused(results, sizeof results / sizeof *results);
     actor_config_free(config);
 }
-END_TEST
 
-START_TEST(null_has_nothing)
+TEST(null_has_nothing)
 {
     struct actor_times times;
     uint32_t total = 5;
@@ -302,9 +302,8 @@ START_TEST(null_has_nothing)
     ck_assert_uint_eq(actor_dropped(NULL, 0) + actor_beacons_sent(NULL) + actor_beacons_heard(NULL),
                       0);
 }
-END_TEST
 
-START_TEST(a_string_without_end_is_refused)
+TEST(a_string_without_end_is_refused)
 {
     enum { OVERSIZE = 1 << 20 };
     char *text = malloc(OVERSIZE);
@@ -329,7 +328,6 @@ START_TEST(a_string_without_end_is_refused)
     actor_link_config_free(to);
     free(text);
 }
-END_TEST
 
 // Wherever a password was copied it is wiped before that memory is used for something else. The
 // broker and the agent are not there, and so are asked for again and again.
@@ -338,7 +336,8 @@ static const char *const places[] = {
     "serf://:" SECRET "@127.0.0.1:1",
 };
 
-START_TEST(passwords_are_wiped)
+// Valgrind, which runs with CK_FORK=no, forbids this test to read all of the memory.
+TEST(passwords_are_wiped, .loops = 2, .needs_fork = true)
 {
     const char *user = _i == 0 ? "me" : NULL; // an agent knows keys alone
     if (actor_transport_find(_i == 0 ? "mqtt" : "serf") == NULL) {
@@ -363,28 +362,4 @@ START_TEST(passwords_are_wiped)
     }
     is_searched = false;
     ck_assert_int_eq(found, 0);
-}
-END_TEST
-
-int main(void)
-{
-    const char *fork =
-        getenv("CK_FORK"); // "no": under valgrind, which forbids to look at all of it
-    Suite *suite = suite_create("api");
-    TCase *tests = tcase_create("api");
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, every_allocation_may_fail);
-    tcase_add_test(tests, null_is_no_setting);
-    tcase_add_test(tests, null_is_no_link_and_no_actor);
-    tcase_add_test(tests, null_has_nothing);
-    tcase_add_test(tests, a_string_without_end_is_refused);
-    if (fork == NULL || strcmp(fork, "no") != 0) {
-        tcase_add_loop_test(tests, passwords_are_wiped, 0, 2);
-    }
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

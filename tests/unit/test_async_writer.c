@@ -2,8 +2,8 @@
 // Tests the queue of lines that waits for a slow reader: what is taken is whole, in order, and
 // nothing is missing that was not counted.
 #include "daemon/base/async_writer.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -37,7 +37,10 @@ static void check_taken(int number, size_t len)
     ck_assert_mem_eq(taken, line, len);
 }
 
-START_TEST(lines_come_out_as_they_went_in)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("lines");
+
+TEST(lines_come_out_as_they_went_in)
 {
     struct lost_lines lost;
     ck_assert_uint_eq(line_queue_pop(lines, taken), 0);
@@ -52,9 +55,8 @@ START_TEST(lines_come_out_as_they_went_in)
     ck_assert_uint_eq(line_queue_pop(lines, taken), 0);
     ck_assert(!line_queue_pop_lost(lines, &lost));
 }
-END_TEST
 
-START_TEST(without_room_the_oldest_go_and_are_counted)
+TEST(without_room_the_oldest_go_and_are_counted)
 {
     struct lost_lines lost;
     int number = 0;
@@ -75,9 +77,8 @@ START_TEST(without_room_the_oldest_go_and_are_counted)
     check_taken(number + 1, LINE_MAX_BYTES);
     ck_assert_uint_eq(line_queue_pop(lines, taken), 0);
 }
-END_TEST
 
-START_TEST(each_source_is_told_what_it_lost)
+TEST(each_source_is_told_what_it_lost)
 {
     struct lost_lines lost;
     uint64_t counts[LINE_SOURCES_MAX] = {0};
@@ -91,21 +92,4 @@ START_TEST(each_source_is_told_what_it_lost)
     }
     ck_assert_uint_eq(counts[0], (dropped + 2) / 3);
     ck_assert_uint_eq(counts[0] + counts[LINE_SOURCES_MAX - 1], dropped);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("async_writer");
-    TCase *tests = tcase_create("lines");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, lines_come_out_as_they_went_in);
-    tcase_add_test(tests, without_room_the_oldest_go_and_are_counted);
-    tcase_add_test(tests, each_source_is_told_what_it_lost);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

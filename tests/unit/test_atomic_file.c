@@ -4,8 +4,8 @@
 #include "daemon/base/atomic_file.h"
 
 #include "daemon/base/log.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,7 +54,10 @@ static const char *read_file(void)
     return text;
 }
 
-START_TEST(the_newest_text_is_written)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("saver");
+
+TEST(the_newest_text_is_written)
 {
     struct stat about;
     char text[16];
@@ -67,9 +70,8 @@ START_TEST(the_newest_text_is_written)
     ck_assert_int_eq(stat(path, &about), 0);
     ck_assert_uint_eq(about.st_mode & 07777, 0644);
 }
-END_TEST
 
-START_TEST(a_file_keeps_its_mode_and_nothing_is_left_beside_it)
+TEST(a_file_keeps_its_mode_and_nothing_is_left_beside_it)
 {
     struct stat about;
     atomic_file_write(saver, strdup("first"));
@@ -84,9 +86,8 @@ START_TEST(a_file_keeps_its_mode_and_nothing_is_left_beside_it)
     ck_assert_int_eq(rmdir(directory), 0); // it is empty
     ck_assert_int_eq(mkdir(directory, 0700), 0);
 }
-END_TEST
 
-START_TEST(what_could_not_be_written_is_known)
+TEST(what_could_not_be_written_is_known)
 {
     ck_assert_int_eq(rmdir(directory), 0);
     atomic_file_write(saver, strdup("lost"));
@@ -96,10 +97,9 @@ START_TEST(what_could_not_be_written_is_known)
     ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_WRITTEN);
     ck_assert_str_eq(read_file(), "written");
 }
-END_TEST
 
 // As /dev/stdout is one.
-START_TEST(what_is_no_file_stays)
+TEST(what_is_no_file_stays)
 {
     struct stat about;
     ck_assert_int_eq(symlink("/dev/null", path), 0);
@@ -108,9 +108,8 @@ START_TEST(what_is_no_file_stays)
     ck_assert_int_eq(lstat(path, &about), 0);
     ck_assert(S_ISLNK(about.st_mode));
 }
-END_TEST
 
-START_TEST(one_that_comes_after_another_writes_after_it)
+TEST(one_that_comes_after_another_writes_after_it)
 {
     for (int i = 0; i < 200; i++) {
         atomic_file_write(saver, strdup("of the one before"));
@@ -120,23 +119,4 @@ START_TEST(one_that_comes_after_another_writes_after_it)
         ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_WRITTEN);
         ck_assert_str_eq(read_file(), "newer");
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("saver");
-    TCase *tests = tcase_create("saver");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, the_newest_text_is_written);
-    tcase_add_test(tests, a_file_keeps_its_mode_and_nothing_is_left_beside_it);
-    tcase_add_test(tests, what_could_not_be_written_is_known);
-    tcase_add_test(tests, what_is_no_file_stays);
-    tcase_add_test(tests, one_that_comes_after_another_writes_after_it);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
