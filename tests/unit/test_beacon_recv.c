@@ -7,12 +7,11 @@
 // With the default parameters, two beacons may have crossed for 3.1875 after the first one (2.125
 // gap). One that names the other's sender has followed it 1.425 after it (0.95 gap) where hints may
 // tell that a node has gone, as they may here unless a test says otherwise.
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
@@ -166,8 +165,11 @@ static void listen(void)
     link_up(s);
 }
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("P1: which of two beacons is better");
+
 // All who hear both agree: in either order.
-START_TEST(p1_of_two_beacons_that_have_crossed_the_better_one_stands)
+TEST(p1_of_two_beacons_that_have_crossed_the_better_one_stands, .loops = 2 * COUNT(priorities))
 {
     listen();
     for (const char *ours = "hxak"; *ours != '\0'; ours++) {
@@ -175,19 +177,21 @@ START_TEST(p1_of_two_beacons_that_have_crossed_the_better_one_stands)
     }
     ck_assert_int_eq(other_leads(_i / 2, _i & 1), priorities[_i / 2].other_is_better);
 }
-END_TEST
+
+CASE("X1: a Python node that knew nobody");
 
 // Python nodes look at value and name alone.
-START_TEST(x1_a_python_node_that_names_nobody_is_no_worse_for_that)
+TEST(x1_a_python_node_that_names_nobody_is_no_worse_for_that, .loops = 2 * COUNT(priorities))
 {
     int value = priorities[_i / 2].value, other_value = priorities[_i / 2].other_value;
     bool is_better = value == other_value ? priorities[_i / 2].other[0] < 'h' : value < other_value;
     listen();
     ck_assert_int_eq(other_leads(_i / 2, _i & 1), is_better);
 }
-END_TEST
 
-START_TEST(p1_a_head_that_has_said_since_that_it_cannot_lead_has_no_value)
+CASE("P1: which of two beacons is better");
+
+TEST(p1_a_head_that_has_said_since_that_it_cannot_lead_has_no_value, .loops = 2)
 {
     script_config(s)->takeover = TAKEOVER_SLOT; // else it hands over
     script_config(s)->enabled = false;
@@ -198,9 +202,8 @@ START_TEST(p1_a_head_that_has_said_since_that_it_cannot_lead_has_no_value)
     hear_ping(s, 1, "x k");
     ck_slot(3.5, _i == 1 ? "x: x k m n" : "h: h k m n");
 }
-END_TEST
 
-START_TEST(p1_neither_have_i)
+TEST(p1_neither_have_i, .loops = 2)
 {
     script_value(s, 9);
     pending();
@@ -210,9 +213,8 @@ START_TEST(p1_neither_have_i)
     hear_ping(s, 1, "x h k");
     ck_slot(12.5, _i == 1 ? "x: x h k m" : "m: m h k");
 }
-END_TEST
 
-START_TEST(p1_what_my_beacon_said_counts_and_not_my_value_since)
+TEST(p1_what_my_beacon_said_counts_and_not_my_value_since)
 {
     script_value(s, 5);
     pending();
@@ -222,7 +224,6 @@ START_TEST(p1_what_my_beacon_said_counts_and_not_my_value_since)
               "11.000 > hist m h k\n");
     ck_assert_int_eq(sent_value(s), 5);
 }
-END_TEST
 
 // The packet has room for m's own name alone. A hist carries a ring that no beacon may have named.
 static const struct {
@@ -230,7 +231,7 @@ static const struct {
     const char *decided;
 } against_lone[] = {{hear_ping, "11.000   F2: x\n"}, {hear_hist, ""}};
 
-START_TEST(p1_a_hist_is_compared_without_the_lone_part)
+TEST(p1_a_hist_is_compared_without_the_lone_part, .loops = COUNT(against_lone))
 {
     script_config(s)->packet_max = 1;
     pending();
@@ -239,9 +240,10 @@ START_TEST(p1_a_hist_is_compared_without_the_lone_part)
     at(s, 12);
     ck_assert_int_eq(is_tagged(s), _i == 1);
 }
-END_TEST
 
 // --- F1: who speaks last is the head -----------------------------------------------------------
+
+CASE("F1: who speaks last is the head");
 
 static const struct {
     double at;
@@ -253,25 +255,23 @@ static const struct {
     {9, "k h", "  F1: k", "k: k h m"}, // one that was not the last drops one more from the end
 };
 
-START_TEST(f1_a_node_that_follows_the_head_goes_to_the_front)
+TEST(f1_a_node_that_follows_the_head_goes_to_the_front, .loops = COUNT(next))
 {
     follows_h_at(next[_i].at);
     hear_ping(s, 0, next[_i].history);
     expect_line(s, next[_i].decided);
     ck_slot(next[_i].at + 1.5, next[_i].slot);
 }
-END_TEST
 
-START_TEST(f1_a_newcomer_pushes_the_last_one_off_a_full_ring)
+TEST(f1_a_newcomer_pushes_the_last_one_off_a_full_ring)
 {
     join(s, "", hear_ping, 0, "h k m n o");
     at(s, 12);
     hear_ping(s, 0, "x h");
     ck_slot(13.5, "x: x h k m n full");
 }
-END_TEST
 
-START_TEST(f1_the_turn_of_another_is_reported_when_it_stands)
+TEST(f1_the_turn_of_another_is_reported_when_it_stands)
 {
     follows_h_at(12);
     hear_ping(s, 0, "n h k m");
@@ -283,7 +283,6 @@ START_TEST(f1_the_turn_of_another_is_reported_when_it_stands)
               "23.500 tag slot=3 until=31.915\n"
               "23.500 slot m: m n h k\n");
 }
-END_TEST
 
 // A beacon without a value. m only listens.
 static const struct {
@@ -302,7 +301,7 @@ static const struct {
     {0, 15.751, "x y", "  F3: x", "-: x y h k m full"},
 };
 
-START_TEST(f1_a_node_without_a_value_follows_the_head_or_a_silent_one)
+TEST(f1_a_node_without_a_value_follows_the_head_or_a_silent_one, .loops = COUNT(valueless))
 {
     script_config(s)->enabled = false;
     join(s, "", hear_ping, valueless[_i].head_value, "h k m n");
@@ -312,16 +311,14 @@ START_TEST(f1_a_node_without_a_value_follows_the_head_or_a_silent_one)
     expect_line(s, valueless[_i].decided);
     ck_slot(valueless[_i].at + 1.5, valueless[_i].slot);
 }
-END_TEST
 
-START_TEST(f1_a_node_without_a_value_is_no_island)
+TEST(f1_a_node_without_a_value_is_no_island)
 {
     follows_h_at(9);
     hear_ping(s, -1, "x y");
     at(s, 10);
     expect(s, "9.000   F1: x\n");
 }
-END_TEST
 
 // A node without a value takes no turn from a node that is pending, or tagged (Y1).
 static const struct {
@@ -339,16 +336,17 @@ static const struct {
     {13.688, "h m k", "13.688   F1: h\n15.188 slot -: h m\n20.415 untag end\n"},
 };
 
-START_TEST(f1_a_node_without_a_value_takes_no_turn_from_me)
+TEST(f1_a_node_without_a_value_takes_no_turn_from_me, .loops = COUNT(valueless_beside_me))
 {
     spoke_at_10_5(valueless_beside_me[_i].at);
     hear_beacon(-1, valueless_beside_me[_i].history);
     at(s, 20.415);
     expect(s, valueless_beside_me[_i].transcript);
 }
-END_TEST
 
 // --- F2: two beacons have crossed --------------------------------------------------------------
+
+CASE("F2: two beacons have crossed");
 
 // m only listens.
 static const struct {
@@ -377,7 +375,7 @@ static const struct {
     {true, 5.187, "x k h", "  F2: x", "h: h k m n"},
 };
 
-START_TEST(f2_of_two_that_have_crossed_the_worse_one_is_followed_by_nobody)
+TEST(f2_of_two_that_have_crossed_the_worse_one_is_followed_by_nobody, .loops = COUNT(crossed))
 {
     if (crossed[_i].is_short) {
         short_cycle();
@@ -388,10 +386,9 @@ START_TEST(f2_of_two_that_have_crossed_the_worse_one_is_followed_by_nobody)
     expect_line(s, crossed[_i].decided);
     ck_slot(crossed[_i].at + 1.5, crossed[_i].slot);
 }
-END_TEST
 
 // x has followed the turn before.
-START_TEST(f2_who_follows_a_turn_has_crossed_the_next_one)
+TEST(f2_who_follows_a_turn_has_crossed_the_next_one)
 {
     listens_to_h();
     hear_follows(s, "x", "h");
@@ -400,7 +397,8 @@ START_TEST(f2_who_follows_a_turn_has_crossed_the_next_one)
     hear_ping(s, 0, "x h");
     expect_line(s, "  F2: x");
 }
-END_TEST
+
+CASE("X1: a Python node that knew nobody");
 
 // h has followed k. A Python node k that speaks again, once it has read h's beacon, held another to
 // be the head.
@@ -413,7 +411,7 @@ static const struct {
     {5.187, "h", "k", "h: h k m n"},
 };
 
-START_TEST(x1_a_python_node_that_refuses_the_head_is_followed)
+TEST(x1_a_python_node_that_refuses_the_head_is_followed, .loops = COUNT(refusals))
 {
     script_config(s)->enabled = false;
     follows_h();
@@ -424,9 +422,10 @@ START_TEST(x1_a_python_node_that_refuses_the_head_is_followed)
     hear_ping(s, 0, refusals[_i].history);
     ck_slot(refusals[_i].at + 1.5, refusals[_i].slot);
 }
-END_TEST
 
-START_TEST(f2_is_no_new_slot_but_a_turn_begins_anew)
+CASE("F2: two beacons have crossed");
+
+TEST(f2_is_no_new_slot_but_a_turn_begins_anew)
 {
     follows_h_at(4);
     hear_ping(s, 0, "a k m n");
@@ -438,18 +437,16 @@ START_TEST(f2_is_no_new_slot_but_a_turn_begins_anew)
               "18.500 tag slot=2 until=26.915\n"
               "18.500 slot m: m a k\n");
 }
-END_TEST
 
-START_TEST(f2_a_head_that_was_beaten_is_on_no_ring)
+TEST(f2_a_head_that_was_beaten_is_on_no_ring)
 {
     follows_h_at(4);
     hear_ping(s, 0, "f k");
     hear_ping(s, 0, "b k");
     ck_slot(5.5, "b: b k m n");
 }
-END_TEST
 
-START_TEST(f2_two_that_knew_nobody)
+TEST(f2_two_that_knew_nobody)
 {
     join(s, "", hear_ping, 0, "h");
     hear_ping(s, 0, "x");
@@ -460,7 +457,6 @@ START_TEST(f2_two_that_knew_nobody)
               "3.500 ping a\n"
               "3.500 slot a: a\n");
 }
-END_TEST
 
 // h was alone, goes on, and another has followed its turn before: whichever is heard first.
 static const struct {
@@ -472,7 +468,7 @@ static const struct {
     {"h m", "x h", "  F2: x", "h: h"},
 };
 
-START_TEST(f2_the_head_that_goes_on_may_have_crossed_as_well)
+TEST(f2_the_head_that_goes_on_may_have_crossed_as_well, .loops = COUNT(orders))
 {
     script_config(s)->enabled = false;
     join(s, "", hear_ping, 0, "h");
@@ -483,7 +479,6 @@ START_TEST(f2_the_head_that_goes_on_may_have_crossed_as_well)
     expect_line(s, orders[_i].decided);
     ck_slot(12, orders[_i].slot);
 }
-END_TEST
 
 static void hear_nothing(void)
 {
@@ -522,16 +517,15 @@ static const struct {
     {hear_that_h_cannot_lead, "  F1: n"},
 };
 
-START_TEST(f2_nobody_crosses_a_head_that_hands_over)
+TEST(f2_nobody_crosses_a_head_that_hands_over, .loops = COUNT(handed_over))
 {
     listens_to_h();
     handed_over[_i].happens();
     hear_ping(s, 0, "n h");
     expect_line(s, handed_over[_i].decided);
 }
-END_TEST
 
-START_TEST(f2_nobody_crosses_a_head_that_a_hist_told_of)
+TEST(f2_nobody_crosses_a_head_that_a_hist_told_of, .loops = 2)
 {
     join(s, "", hear_hist, 0, "h k m n");
     at(s, 2.5);
@@ -541,7 +535,6 @@ START_TEST(f2_nobody_crosses_a_head_that_a_hist_told_of)
     hear_ping(s, 0, "n h");
     expect_line(s, _i == 1 ? "  F2: n" : "  F1: n");
 }
-END_TEST
 
 // J4: n's beacon waited to be read, nobody knows for how long; or it came when m was awake. A timer
 // of 3.5 was late.
@@ -554,7 +547,7 @@ static const struct {
     {3.58, 3.581, "  F2: x"},                         // by less than slack
 };
 
-START_TEST(f2_nobody_crosses_what_was_read_late)
+TEST(f2_nobody_crosses_what_was_read_late, .loops = COUNT(awake))
 {
     join(s, "", hear_hist, 0, "h k m n");
     at(s, 3);
@@ -566,9 +559,8 @@ START_TEST(f2_nobody_crosses_what_was_read_late)
     hear_ping(s, 0, "x n h k");
     expect_line(s, awake[_i].decided);
 }
-END_TEST
 
-START_TEST(f2_but_one_that_names_nobody_crosses_it)
+TEST(f2_but_one_that_names_nobody_crosses_it)
 {
     join(s, "", hear_hist, 0, "h k m n");
     at(s, 3);
@@ -578,7 +570,6 @@ START_TEST(f2_but_one_that_names_nobody_crosses_it)
     hear_ping(s, 9, "x");
     expect_line(s, "  F2: x");
 }
-END_TEST
 
 // X1: a Python node that knows nobody is told by the head that it is worse, however late it comes.
 static const struct {
@@ -595,7 +586,7 @@ static const struct {
     {false, 15.751, "x", "  F3: x"},
 };
 
-START_TEST(f2_a_python_node_that_names_nobody_is_judged_by_value_and_name)
+TEST(f2_a_python_node_that_names_nobody_is_judged_by_value_and_name, .loops = COUNT(strangers))
 {
     listens_to_h();
     if (strangers[_i].ours) {
@@ -605,9 +596,8 @@ START_TEST(f2_a_python_node_that_names_nobody_is_judged_by_value_and_name)
     hear_ping(s, 0, strangers[_i].history);
     expect_line(s, strangers[_i].decided);
 }
-END_TEST
 
-START_TEST(f2_but_a_copy_that_comes_in_time)
+TEST(f2_but_a_copy_that_comes_in_time, .loops = 2)
 {
     follows_h_at(3);
     sleep_until(s, 13);
@@ -620,10 +610,9 @@ START_TEST(f2_but_a_copy_that_comes_in_time)
     hear_ping(s, 0, "x n h k");
     expect_line(s, _i == 0 ? "  F1: x" : "  F2: x");
 }
-END_TEST
 
 // J5 makes silent, but what is read then is not late.
-START_TEST(f2_even_after_a_rivals_beacon)
+TEST(f2_even_after_a_rivals_beacon)
 {
     follows_h_at(9);
     hear_ping(s, 0, "m q");
@@ -633,7 +622,6 @@ START_TEST(f2_even_after_a_rivals_beacon)
     hear_ping(s, 0, "x n h");
     expect_line(s, "  F2: x");
 }
-END_TEST
 
 static void become_disabled(void)
 {
@@ -658,14 +646,13 @@ static const struct {
                       "13.000   F2: x\n"},
 };
 
-START_TEST(f2_a_head_that_is_disabled_does_not_defend_its_turn)
+TEST(f2_a_head_that_is_disabled_does_not_defend_its_turn, .loops = COUNT(undefended))
 {
     tagged();
     undefended[_i].happens();
     hear_ping(s, -1, "x h k");
     expect(s, undefended[_i].transcript);
 }
-END_TEST
 
 // h spoke at 2 and f wins after it; h's beacon comes once more, and is better now, before f's turn
 // stands. The head is told of anyhow, since its value may be another.
@@ -677,7 +664,7 @@ static const struct {
     {3, 3.4, true},    // h's did not stand before
 };
 
-START_TEST(i5_a_slot_is_told_of_once_for_each_ring)
+TEST(i5_a_slot_is_told_of_once_for_each_ring, .loops = COUNT(told))
 {
     follows_h();
     at(s, told[_i].f_at);
@@ -692,9 +679,10 @@ START_TEST(i5_a_slot_is_told_of_once_for_each_ring)
     ck_assert(has_line(text, "ping h"));
     ck_assert(has_line(text, "slot h: h k m n") == told[_i].slot);
 }
-END_TEST
 
 // --- F3: its history goes before what I know ---------------------------------------------------
+
+CASE("F3: its history goes before what I know");
 
 static const struct {
     const char *history, *decided, *slot;
@@ -717,7 +705,7 @@ static const struct {
     {"a b c d e f g o p", "  F3: a", "a: a b c d e f g o full"},
 };
 
-START_TEST(f3_the_history_goes_before_my_ring)
+TEST(f3_the_history_goes_before_my_ring, .loops = COUNT(histories))
 {
     char sender[] = {histories[_i].history[0], '\0'};
     script_config(s)->params.nodes = 8;
@@ -728,9 +716,8 @@ START_TEST(f3_the_history_goes_before_my_ring)
     expect_line(s, histories[_i].decided);
     ck_slot(10.5, histories[_i].slot);
 }
-END_TEST
 
-START_TEST(f3_turns_that_were_missed_are_one_slot)
+TEST(f3_turns_that_were_missed_are_one_slot)
 {
     follows_h_at(9);
     hear_ping(s, 0, "x y h k");
@@ -742,27 +729,24 @@ START_TEST(f3_turns_that_were_missed_are_one_slot)
               "20.500 tag slot=3 until=28.915\n"
               "20.500 slot m: m x y h k full\n");
 }
-END_TEST
 
-START_TEST(f3_after_missed_turns_the_ring_is_the_one_before_the_last)
+TEST(f3_after_missed_turns_the_ring_is_the_one_before_the_last)
 {
     follows_h_at(9);
     hear_ping(s, 0, "x y h k");
     hear_ping(s, 0, "b y");
     ck_slot(10.5, "b: b y h k m full");
 }
-END_TEST
 
-START_TEST(f3_after_a_history_was_taken_the_ring_is_the_one_behind_its_head)
+TEST(f3_after_a_history_was_taken_the_ring_is_the_one_behind_its_head)
 {
     follows_h_at(9);
     hear_ping(s, 0, "x y z");
     hear_ping(s, 0, "b y");
     ck_slot(10.5, "b: b y z h k full");
 }
-END_TEST
 
-START_TEST(f3_new_parameters_cut_the_ring)
+TEST(f3_new_parameters_cut_the_ring)
 {
     struct params few = script_config(s)->params;
     few.version = 1;
@@ -773,7 +757,6 @@ START_TEST(f3_new_parameters_cut_the_ring)
     hear_ping(s, 0, "a k"); // F2
     ck_slot(5, "a: a k full");
 }
-END_TEST
 
 // Two islands have met: neither knew the other's head. The one that stands is h's, or the other.
 static const struct {
@@ -818,16 +801,15 @@ static const struct {
      "15.000 > ping m h k\n"},
 };
 
-START_TEST(f3_two_islands_have_met)
+TEST(f3_two_islands_have_met, .loops = COUNT(islands))
 {
     follows_h_at(islands[_i].at);
     islands[_i].hear(s, 0, islands[_i].history);
     at(s, 15);
     expect(s, islands[_i].transcript);
 }
-END_TEST
 
-START_TEST(f3_the_hist_has_the_value_of_the_head_that_was)
+TEST(f3_the_hist_has_the_value_of_the_head_that_was)
 {
     join(s, "", hear_ping, 5, "h k m n");
     hear_ping(s, 8, "x y z");
@@ -835,9 +817,8 @@ START_TEST(f3_the_hist_has_the_value_of_the_head_that_was)
     expect_line(s, "> hist h k m n");
     ck_assert_int_eq(sent_value(s), 5);
 }
-END_TEST
 
-START_TEST(f3_a_head_that_cannot_lead_any_longer_had_none)
+TEST(f3_a_head_that_cannot_lead_any_longer_had_none)
 {
     join(s, "hk", hear_ping, 9, "h k m n");
     at(s, 2.5);
@@ -847,7 +828,6 @@ START_TEST(f3_a_head_that_cannot_lead_any_longer_had_none)
     expect_line(s, "> hist h k m n");
     ck_assert_int_eq(sent_value(s), -1);
 }
-END_TEST
 
 // m is not ready, is disabled, or is an outsider.
 static const struct {
@@ -856,7 +836,7 @@ static const struct {
     const char *ring;
 } silent[] = {{-1, true, "h k m n"}, {0, false, "h k m n"}, {0, true, "h k n"}};
 
-START_TEST(f3_nobody_else_says_so)
+TEST(f3_nobody_else_says_so, .loops = COUNT(silent))
 {
     script_value(s, silent[_i].value);
     script_config(s)->enabled = silent[_i].enabled;
@@ -870,7 +850,6 @@ START_TEST(f3_nobody_else_says_so)
     expect(s, "4.000   F2: x\n"
               "4.000   F2: a\n");
 }
-END_TEST
 
 // How many strangers are reported that are told of now.
 static int recovers(const char *strangers)
@@ -884,7 +863,7 @@ static int recovers(const char *strangers)
     return count;
 }
 
-START_TEST(f3_a_flood_of_strangers_is_reported_in_part)
+TEST(f3_a_flood_of_strangers_is_reported_in_part)
 {
     follows_h_at(4);
     ck_assert_int_eq(recovers("opqrstuvwxyz"), 8);
@@ -893,29 +872,28 @@ START_TEST(f3_a_flood_of_strangers_is_reported_in_part)
     at(s, 5.5);
     ck_assert_int_eq(recovers("opq"), 3);
 }
-END_TEST
 
 // --- F4: the head speaks again -----------------------------------------------------------------
 
-START_TEST(f4_a_hist_about_my_head_is_nothing)
+CASE("F4: the head speaks again");
+
+TEST(f4_a_hist_about_my_head_is_nothing)
 {
     follows_h_at(12);
     hear_hist(s, 7, "h x y");
     at(s, 15);
     expect(s, "15.000 > ping m h k\n");
 }
-END_TEST
 
-START_TEST(f4_a_hist_about_me_is_nothing)
+TEST(f4_a_hist_about_me_is_nothing)
 {
     tagged();
     hear_hist(s, 7, "m x y");
     at(s, 21);
     expect(s, "20.415 untag end\n");
 }
-END_TEST
 
-START_TEST(f4_a_copy_in_less_than_a_gap_starts_the_timers_anew)
+TEST(f4_a_copy_in_less_than_a_gap_starts_the_timers_anew)
 {
     follows_h();
     at(s, 3.499);
@@ -928,9 +906,8 @@ START_TEST(f4_a_copy_in_less_than_a_gap_starts_the_timers_anew)
               "17.999 tag slot=2 until=26.414\n"
               "17.999 slot m: m h k\n");
 }
-END_TEST
 
-START_TEST(f4_the_same_contents_one_gap_later_are_another_turn)
+TEST(f4_the_same_contents_one_gap_later_are_another_turn)
 {
     follows_h_at(3.5);
     hear_ping(s, 0, "h k m n");
@@ -943,14 +920,13 @@ START_TEST(f4_the_same_contents_one_gap_later_are_another_turn)
               "15.000 tag slot=3 until=23.415\n"
               "15.000 slot m: m h k\n");
 }
-END_TEST
 
 static const struct {
     int value;
     const char *history;
 } other_contents[] = {{1, "h k m n"}, {0, "h k m"}, {0, "h k x"}, {0, "h"}};
 
-START_TEST(f4_other_contents_are_another_turn)
+TEST(f4_other_contents_are_another_turn, .loops = COUNT(other_contents))
 {
     follows_h();
     at(s, 3);
@@ -961,7 +937,6 @@ START_TEST(f4_other_contents_are_another_turn)
               "4.500 ping h\n"
               "4.500 slot h: h k m\n");
 }
-END_TEST
 
 // A hist may overtake it: only the timers start anew, m would have spoken at 15.
 static const struct {
@@ -976,7 +951,7 @@ static const struct {
     {3, "h k m n o", "h: h k m", "> ping m h k", 13},
 };
 
-START_TEST(f4_the_beacon_of_a_head_told_of_by_a_hist_is_the_same_turn)
+TEST(f4_the_beacon_of_a_head_told_of_by_a_hist_is_the_same_turn, .loops = COUNT(overtaken))
 {
     join(s, "", hear_hist, 0, "h k m n");
     slot_at(overtaken[_i].at);
@@ -988,9 +963,10 @@ START_TEST(f4_the_beacon_of_a_head_told_of_by_a_hist_is_the_same_turn)
     at(s, overtaken[_i].m_at);
     expect_line(s, overtaken[_i].ping);
 }
-END_TEST
 
 // --- F5: what a hist tells ---------------------------------------------------------------------
+
+CASE("F5: what a hist tells");
 
 // cycle + 2.5 gap after the head. m only listens.
 static const struct {
@@ -1003,7 +979,7 @@ static const struct {
              "17.251 slot a: a k x\n"}, // the whole ring: not filled up
 };
 
-START_TEST(f5_a_hist_is_taken_when_the_head_is_silent)
+TEST(f5_a_hist_is_taken_when_the_head_is_silent, .loops = COUNT(heard_long_ago))
 {
     listens_to_h();
     at(s, heard_long_ago[_i].at);
@@ -1012,9 +988,8 @@ START_TEST(f5_a_hist_is_taken_when_the_head_is_silent)
     at(s, 18);
     expect(s, heard_long_ago[_i].transcript);
 }
-END_TEST
 
-START_TEST(f5_that_hist_may_be_about_me)
+TEST(f5_that_hist_may_be_about_me)
 {
     script_config(s)->enabled = false;
     join(s, "", hear_ping, 0, "a m");
@@ -1023,9 +998,8 @@ START_TEST(f5_that_hist_may_be_about_me)
     expect_line(s, "  F5: m");
     ck_slot(18, "-: m a"); // it leads nothing
 }
-END_TEST
 
-START_TEST(f5_its_head_lives_whatever_was_said)
+TEST(f5_its_head_lives_whatever_was_said)
 {
     script_config(s)->enabled = false;
     script_show_members(s);
@@ -1036,7 +1010,6 @@ START_TEST(f5_its_head_lives_whatever_was_said)
     hear_hist(s, 0, "x y");
     expect_line(s, "join x returned");
 }
-END_TEST
 
 // m has followed h, and is pending until 12.
 static const struct {
@@ -1068,23 +1041,22 @@ static const struct {
      "12.000 slot m: m h k\n"},
 };
 
-START_TEST(f5_a_pending_node_takes_that_of_a_better_one_that_followed_the_same)
+TEST(f5_a_pending_node_takes_that_of_a_better_one_that_followed_the_same,
+     .loops = COUNT(told_while_pending))
 {
     pending();
     hear_hist(s, told_while_pending[_i].value, told_while_pending[_i].history);
     at(s, 13);
     expect(s, told_while_pending[_i].transcript);
 }
-END_TEST
 
-START_TEST(f5_a_tagged_node_takes_none)
+TEST(f5_a_tagged_node_takes_none)
 {
     tagged();
     hear_hist(s, 0, "a h k");
     at(s, 21);
     expect(s, "20.415 untag end\n");
 }
-END_TEST
 
 // m knows of nobody, and has spoken once, or goes on.
 static const struct {
@@ -1098,7 +1070,7 @@ static const struct {
          "14.000 > vers\n"},
 };
 
-START_TEST(f5_of_two_that_knew_nobody_when_they_began)
+TEST(f5_of_two_that_knew_nobody_when_they_began, .loops = COUNT(told_while_alone))
 {
     at(s, 1);
     link_up(s);
@@ -1107,9 +1079,8 @@ START_TEST(f5_of_two_that_knew_nobody_when_they_began)
     hear_hist(s, 0, "a");
     expect(s, told_while_alone[_i].transcript);
 }
-END_TEST
 
-START_TEST(f5_a_renewal_obeys_as_well_and_the_tag_ends)
+TEST(f5_a_renewal_obeys_as_well_and_the_tag_ends)
 {
     renewing_beside_others();
     hear_hist(s, 0, "a h");
@@ -1119,9 +1090,10 @@ START_TEST(f5_a_renewal_obeys_as_well_and_the_tag_ends)
               "20.330 ping a\n"
               "20.330 slot a: a h\n");
 }
-END_TEST
 
 // --- F6: the head does not hear me -------------------------------------------------------------
+
+CASE("F6: the head does not hear me");
 
 // How h, which m has told at `said` that it is there (0: at 1, when m came), goes on twice.
 static const struct deaf_case {
@@ -1171,30 +1143,28 @@ static void go_on_twice(const struct deaf_case *turns)
     forget(s);
 }
 
-START_TEST(f6_the_head_that_goes_on_alone_though_i_am_there_is_deaf)
+TEST(f6_the_head_that_goes_on_alone_though_i_am_there_is_deaf, .loops = COUNT(goes_on))
 {
     go_on_twice(&goes_on[_i]);
     hear_ping(s, 0, goes_on[_i].second);
     expect_line(s, goes_on[_i].is_deaf ? "  F6: h" : "  F4: h");
 }
-END_TEST
 
 static const struct {
     void (*happens)(void);
     bool is_deaf;
 } unready[] = {{hear_nothing, true}, {lose_the_value, false}, {become_disabled, false}};
 
-START_TEST(f6_nobody_is_deaf_to_one_that_is_not_ready)
+TEST(f6_nobody_is_deaf_to_one_that_is_not_ready, .loops = COUNT(unready))
 {
     go_on_twice(&goes_on[0]);
     unready[_i].happens();
     hear_ping(s, 0, "h");
     expect_line(s, unready[_i].is_deaf ? "  F6: h" : "  F4: h");
 }
-END_TEST
 
 // At 7 m says that it cannot lead. A node that hears that may be alone all the same (D2).
-START_TEST(f6_nor_to_one_that_was_not_ready_when_it_said_so)
+TEST(f6_nor_to_one_that_was_not_ready_when_it_said_so)
 {
     join(s, "", hear_ping, 0, "h m");
     at(s, 7);
@@ -1207,10 +1177,9 @@ START_TEST(f6_nor_to_one_that_was_not_ready_when_it_said_so)
     hear_ping(s, 0, "h");
     expect_line(s, "  F4: h");
 }
-END_TEST
 
 // The process before it has heard m; this one cannot have.
-START_TEST(f6_nor_is_a_process_that_began_since)
+TEST(f6_nor_is_a_process_that_began_since)
 {
     join(s, "", hear_ping, 0, "h m");
     at(s, 9.9);
@@ -1222,10 +1191,9 @@ START_TEST(f6_nor_is_a_process_that_began_since)
     hear_ping(s, 0, "h");
     expect_line(s, "  F4: h");
 }
-END_TEST
 
 // It may have begun meanwhile: m had no link when that was said.
-START_TEST(f6_nor_is_one_that_was_not_heard_all_the_time)
+TEST(f6_nor_is_one_that_was_not_heard_all_the_time)
 {
     static const struct deaf_case early = {2, 0, 10, 10.5, "h", "h", true};
     go_on_twice(&early);
@@ -1236,7 +1204,6 @@ START_TEST(f6_nor_is_one_that_was_not_heard_all_the_time)
     hear_ping(s, 0, "h");
     ck_assert_ptr_null(strstr(transcript(s), "F6"));
 }
-END_TEST
 
 // J3: what m said, at 7, may not have left.
 static const struct {
@@ -1244,7 +1211,7 @@ static const struct {
     bool is_deaf;
 } proofs[] = {{0, 0, true}, {50, 0, false}, {50, 6.999, false}, {50, 7, true}};
 
-START_TEST(f6_the_link_has_proven_that_i_said_so)
+TEST(f6_the_link_has_proven_that_i_said_so, .loops = COUNT(proofs))
 {
     script_config(s)->lease_ns = (int64_t)(proofs[_i].lease * 1e9);
     join(s, "", hear_ping, 0, "h m");
@@ -1260,10 +1227,9 @@ START_TEST(f6_the_link_has_proven_that_i_said_so)
     hear_ping(s, 0, "h");
     expect_line(s, proofs[_i].is_deaf ? "  F6: h" : "  F4: h");
 }
-END_TEST
 
 // h counts as gone, and so m speaks at once; it binds nobody, is not followed, and ends no turn.
-START_TEST(f6_a_deaf_head_counts_as_gone)
+TEST(f6_a_deaf_head_counts_as_gone)
 {
     static const struct deaf_case early = {2, 0, 10, 16, "h", "h", true};
     go_on_twice(&early);
@@ -1285,10 +1251,9 @@ START_TEST(f6_a_deaf_head_counts_as_gone)
               "22.000   F6: h\n"
               "25.915 untag end\n"); // it is heard, so m is not alone (D2)
 }
-END_TEST
 
 // n leads between its beacons, and h hears neither of the two.
-START_TEST(f6_a_node_that_is_not_the_head_is_deaf_too)
+TEST(f6_a_node_that_is_not_the_head_is_deaf_too, .loops = 2)
 {
     static const double late[] = {0.999};
     script_draws(s, late, 1);
@@ -1310,10 +1275,9 @@ START_TEST(f6_a_node_that_is_not_the_head_is_deaf_too)
     hear_ping(s, 0, _i == 0 ? "h" : "h n");
     expect_line(s, _i == 0 ? "  F6: h" : "  F1: h");
 }
-END_TEST
 
 // The same contents within a gap.
-START_TEST(f6_a_copy_shows_nothing)
+TEST(f6_a_copy_shows_nothing)
 {
     go_on_twice(&goes_on[0]);
     at(s, 17);
@@ -1324,10 +1288,9 @@ START_TEST(f6_a_copy_shows_nothing)
     hear_ping(s, 0, "h");
     ck_assert(strstr(transcript(s), "F6") == NULL);
 }
-END_TEST
 
 // The turn of 11.5 is in its time.
-START_TEST(f6_nor_is_a_turn_before_its_time_for_its_copy)
+TEST(f6_nor_is_a_turn_before_its_time_for_its_copy)
 {
     join(s, "", hear_ping, 0, "h m");
     at(s, 7);
@@ -1342,10 +1305,9 @@ START_TEST(f6_nor_is_a_turn_before_its_time_for_its_copy)
     hear_ping(s, 0, "h");
     ck_assert(strstr(transcript(s), "F6") == NULL);
 }
-END_TEST
 
 // m would wait for its beacon of 10 until 20 (W1), and for that of n for one gap, since n is gone.
-START_TEST(f6_a_deaf_node_binds_nobody_when_another_leads)
+TEST(f6_a_deaf_node_binds_nobody_when_another_leads)
 {
     go_on_twice(&goes_on[0]);
     hear_ping(s, 0, "h");
@@ -1357,7 +1319,6 @@ START_TEST(f6_a_deaf_node_binds_nobody_when_another_leads)
     at(s, 19.7);
     expect_line(s, "> ping m n");
 }
-END_TEST
 
 static void hear_it_name_others(void)
 {
@@ -1390,7 +1351,7 @@ static const struct {
     {hear_nothing, 29.5, "  F1: h"}, // it has waited, so it has heard somebody
 };
 
-START_TEST(f6_until_it_names_another_or_starts_anew)
+TEST(f6_until_it_names_another_or_starts_anew, .loops = COUNT(deaf_until))
 {
     go_on_twice(&goes_on[0]);
     hear_ping(s, 0, "h");
@@ -1400,9 +1361,10 @@ START_TEST(f6_until_it_names_another_or_starts_anew)
     hear_ping(s, 0, "h");
     expect_line(s, deaf_until[_i].decided);
 }
-END_TEST
 
 // --- Y1: when I give my turn up ----------------------------------------------------------------
+
+CASE("Y1: when I give my turn up");
 
 // m spoke at 10.5 (short: at 5, for 3 gap). What it does at once about the beacon, and until it
 // would end.
@@ -1469,7 +1431,8 @@ static const struct {
     {true, 8.188, "x h k", "8.188   F1: x\n8.188 untag handover\n"},
 };
 
-START_TEST(y1_a_beacon_of_another_ends_my_turn_unless_mine_is_better_or_it_is_in_time)
+TEST(y1_a_beacon_of_another_ends_my_turn_unless_mine_is_better_or_it_is_in_time,
+     .loops = COUNT(against_me))
 {
     if (against_me[_i].is_short) {
         short_cycle();
@@ -1482,7 +1445,6 @@ START_TEST(y1_a_beacon_of_another_ends_my_turn_unless_mine_is_better_or_it_is_in
     ck_assert_str_eq(strncmp(text, expected, strlen(expected)) == 0 ? expected : text, expected);
     ck_assert(strstr(text + strlen(expected), "tag") == NULL);
 }
-END_TEST
 
 // Known to be in time only by a node that was awake half a gap before that moment, at 18.2075.
 static const struct {
@@ -1495,23 +1457,21 @@ static const struct {
 };
 
 // m is tagged, and its beacon can have crossed no other any more.
-START_TEST(y1_a_python_node_that_names_nobody_is_judged_by_value_and_name)
+TEST(y1_a_python_node_that_names_nobody_is_judged_by_value_and_name, .loops = 2)
 {
     spoke_at_10_5(14);
     hear_ping(s, 0, _i == 0 ? "x" : "a");
     expect_line(s, _i == 0 ? "  F2: x" : "detag by a");
     ck_assert_int_eq(is_tagged(s), _i == 0);
 }
-END_TEST
 
-START_TEST(y1_in_time_only_for_one_that_was_awake)
+TEST(y1_in_time_only_for_one_that_was_awake, .loops = COUNT(asleep))
 {
     tagged();
     sleep_until(s, asleep[_i].until);
     hear_ping(s, 0, "h m k");
     expect(s, asleep[_i].transcript);
 }
-END_TEST
 
 // m goes on at 18.83, after 10.5: both beacons must allow it.
 static const struct {
@@ -1544,7 +1504,7 @@ static const struct {
     {20.255, "+x m h", "20.255 untag handover\n20.255   F1: x\n"}, // it follows it
 };
 
-START_TEST(y1_a_renewal_stands_by_its_own_beacon_and_the_tag_by_both)
+TEST(y1_a_renewal_stands_by_its_own_beacon_and_the_tag_by_both, .loops = COUNT(against_renewal))
 {
     renewing_beside_others();
     at(s, against_renewal[_i].at);
@@ -1552,7 +1512,6 @@ START_TEST(y1_a_renewal_stands_by_its_own_beacon_and_the_tag_by_both)
     at(s, 20.4);
     expect(s, against_renewal[_i].transcript);
 }
-END_TEST
 
 // The head goes on after a turn that it began in time.
 static const struct {
@@ -1564,7 +1523,7 @@ static const struct {
     {0, "h k", "20.000   F4: h\n20.000 untag handover\n20.000 > vers\n"},
 };
 
-START_TEST(y1_of_a_successor_that_goes_on)
+TEST(y1_of_a_successor_that_goes_on, .loops = COUNT(goes_on_beside_me))
 {
     tagged();
     at(s, 19.1);
@@ -1575,9 +1534,8 @@ START_TEST(y1_of_a_successor_that_goes_on)
     at(s, 20.5);
     expect(s, goes_on_beside_me[_i].transcript);
 }
-END_TEST
 
-START_TEST(y1_a_beacon_that_crosses_a_successor_ends_the_tag_though_it_loses)
+TEST(y1_a_beacon_that_crosses_a_successor_ends_the_tag_though_it_loses, .loops = 2)
 {
     tagged();
     at(s, 19.1);
@@ -1588,9 +1546,8 @@ START_TEST(y1_a_beacon_that_crosses_a_successor_ends_the_tag_though_it_loses)
     expect(s, _i == 0 ? "19.100   Y1: h\n19.200   F2: x\n20.415 untag end\n"
                       : "19.100   Y1: h\n19.200   F2: x\n19.200 untag handover\n");
 }
-END_TEST
 
-START_TEST(y1_a_kept_tag_answers_as_the_new_heads)
+TEST(y1_a_kept_tag_answers_as_the_new_heads)
 {
     tagged();
     at(s, 19);
@@ -1601,7 +1558,6 @@ START_TEST(y1_a_kept_tag_answers_as_the_new_heads)
               "19.750 > vers\n"
               "19.750 > hist k m h\n");
 }
-END_TEST
 
 // Nobody has a value. m spoke at 18.9 as the last, and is pending for nothing.
 static const struct {
@@ -1614,7 +1570,7 @@ static const struct {
     {20.325, "x y z", "20.325   F2: x\n20.325 > hist m h k\n20.400 slot -: m h k\n"},
 };
 
-START_TEST(y1_a_node_without_a_value_yields_to_one_like_it)
+TEST(y1_a_node_without_a_value_yields_to_one_like_it, .loops = COUNT(without_values))
 {
     script_value(s, -1);
     join(s, "", hear_hist, -1, "k m h");
@@ -1625,9 +1581,10 @@ START_TEST(y1_a_node_without_a_value_yields_to_one_like_it)
     at(s, 22);
     expect(s, without_values[_i].transcript);
 }
-END_TEST
 
 // --- W1: when I may speak at the earliest ------------------------------------------------------
+
+CASE("W1: when I may speak at the earliest");
 
 // Asserts that m speaks then for the first time.
 static void ck_speaks(double when)
@@ -1665,7 +1622,8 @@ static const struct {
 } head_is_over[] = {{k_is_gone}, {k_gives_up}, {k_gives_up_before_its_hist}, {k_cannot_lead}};
 
 // k spoke at 9, and m follows it early. The beacon of m has room for the name of k, or not.
-START_TEST(w1_my_head_that_is_over_for_one_gap_and_longer_if_i_cannot_name_it)
+TEST(w1_my_head_that_is_over_for_one_gap_and_longer_if_i_cannot_name_it,
+     .loops = 2 * COUNT(head_is_over))
 {
     bool has_room = _i % 2 == 0;
     script_config(s)->packet_max = has_room ? 44 : 43; // 36, the value, and 7 for three names
@@ -1675,14 +1633,13 @@ START_TEST(w1_my_head_that_is_over_for_one_gap_and_longer_if_i_cannot_name_it)
     head_is_over[_i / 2].happens();
     ck_speaks(has_room ? 10.5 : 12.375);
 }
-END_TEST
 
 // h has given its turn to m.
 static const struct {
     double heard_at, spoke_at;
 } after_coming[] = {{1.1, 4.75}, {3, 4.75}, {4, 5.5}};
 
-START_TEST(w1_nobody_speaks_within_two_and_a_half_gap_of_coming)
+TEST(w1_nobody_speaks_within_two_and_a_half_gap_of_coming, .loops = COUNT(after_coming))
 {
     at(s, 1);
     link_up(s);
@@ -1691,10 +1648,9 @@ START_TEST(w1_nobody_speaks_within_two_and_a_half_gap_of_coming)
     hear_heir(s, "h", "m");
     ck_speaks(after_coming[_i].spoke_at);
 }
-END_TEST
 
 // m is next at 10.5. What it says of its end must not be taken for a word about its next turn.
-START_TEST(w1_nobody_speaks_within_a_gap_after_it_said_that_it_could_not_lead)
+TEST(w1_nobody_speaks_within_a_gap_after_it_said_that_it_could_not_lead, .loops = 2)
 {
     join(s, "hk", hear_ping, 0, "h k m");
     at(s, _i == 0 ? 8.9 : 9.5);
@@ -1703,9 +1659,8 @@ START_TEST(w1_nobody_speaks_within_a_gap_after_it_said_that_it_could_not_lead)
     at(s, _i == 0 ? 10.5 : 11);
     expect(s, _i == 0 ? "10.500 > ping m h k\n" : "11.000 > ping m h k\n");
 }
-END_TEST
 
-START_TEST(w1_a_node_that_comes_again_has_forgotten_the_ring)
+TEST(w1_a_node_that_comes_again_has_forgotten_the_ring)
 {
     follows_h_at(14);
     link_up(s);
@@ -1719,14 +1674,15 @@ START_TEST(w1_a_node_that_comes_again_has_forgotten_the_ring)
               "19.250 tag slot=2 until=27.665\n"
               "19.250 slot m: m\n");
 }
-END_TEST
 
 // --- M1: who says `vers` so that it is known, and when -----------------------------------------
+
+CASE("M1: who says vers so that it is known, and when");
 
 // The first draw is for how long it listens.
 static const double half_a_gap[] = {0, 0.5};
 
-START_TEST(m1_who_reports_recover_says_vers_within_one_gap_by_chance)
+TEST(m1_who_reports_recover_says_vers_within_one_gap_by_chance)
 {
     script_draws(s, half_a_gap, COUNT(half_a_gap));
     follows_h_at(4);
@@ -1737,9 +1693,8 @@ START_TEST(m1_who_reports_recover_says_vers_within_one_gap_by_chance)
     expect(s, "4.750 > vers\n" // once
               "15.000 > ping m h k\n");
 }
-END_TEST
 
-START_TEST(m1_who_has_a_place_says_vers_when_the_head_goes_on_early)
+TEST(m1_who_has_a_place_says_vers_when_the_head_goes_on_early, .loops = 2)
 {
     script_draws(s, half_a_gap, COUNT(half_a_gap));
     join(s, "", hear_ping, 0, _i == 0 ? "h k m n" : "h k n"); // on the ring, or expected
@@ -1750,7 +1705,6 @@ START_TEST(m1_who_has_a_place_says_vers_when_the_head_goes_on_early)
     expect(s, "4.000   F4: h\n"
               "4.750 > vers\n");
 }
-END_TEST
 
 // Else h goes on as the last one may, or m would not be the next anyhow.
 static const struct {
@@ -1768,7 +1722,7 @@ static const struct {
     {"h k n o p", 4, 0, true, false},
 };
 
-START_TEST(m1_nobody_else_does_nor_when_the_head_goes_on_late)
+TEST(m1_nobody_else_does_nor_when_the_head_goes_on_late, .loops = COUNT(early))
 {
     script_config(s)->enabled = early[_i].enabled;
     script_value(s, early[_i].value);
@@ -1781,9 +1735,8 @@ START_TEST(m1_nobody_else_does_nor_when_the_head_goes_on_late)
     ck_assert(has_line(text, "  F4: h"));
     ck_assert(has_line(text, "> vers") == early[_i].says);
 }
-END_TEST
 
-START_TEST(m1_the_introduction_goes_before_the_beacon)
+TEST(m1_the_introduction_goes_before_the_beacon)
 {
     follows_h_at(4);
     hear_init(s, "x");
@@ -1792,9 +1745,10 @@ START_TEST(m1_the_introduction_goes_before_the_beacon)
     expect(s, "15.000 > vers\n"
               "15.000 > ping m h k\n");
 }
-END_TEST
 
 // --- E1: who entered last, after a collision ---------------------------------------------------
+
+CASE("E1: who entered last, after a collision");
 
 static const char outsiders[] = "opqrstuvw";
 
@@ -1866,206 +1820,9 @@ static const struct {
     {{{0, "h k"}, {8, "x y"}}, {{0, "x y h k"}}},
 };
 
-START_TEST(e1_a_collision_leaves_no_trace_of_the_one_that_lost)
+TEST(e1_a_collision_leaves_no_trace_of_the_one_that_lost, .loops = COUNT(same_newcomer))
 {
     char newcomer = newcomer_after(same_newcomer[_i].turns);
     ck_assert_int_ne(newcomer, '-');
     ck_assert_int_eq(newcomer, newcomer_after(same_newcomer[_i].plain));
-}
-END_TEST
-
-// --- The suite --------------------------------------------------------------------------------
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_p1(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "P1: which of two beacons is better");
-    tcase_add_loop_test(tcase, p1_of_two_beacons_that_have_crossed_the_better_one_stands, 0,
-                        2 * COUNT(priorities));
-    tcase_add_loop_test(tcase, p1_a_head_that_has_said_since_that_it_cannot_lead_has_no_value, 0,
-                        2);
-    tcase_add_loop_test(tcase, p1_neither_have_i, 0, 2);
-    tcase_add_test(tcase, p1_what_my_beacon_said_counts_and_not_my_value_since);
-    tcase_add_loop_test(tcase, p1_a_hist_is_compared_without_the_lone_part, 0, COUNT(against_lone));
-}
-
-static void add_x1(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "X1: a Python node that knew nobody");
-    tcase_add_loop_test(tcase, x1_a_python_node_that_names_nobody_is_no_worse_for_that, 0,
-                        2 * COUNT(priorities));
-    tcase_add_loop_test(tcase, x1_a_python_node_that_refuses_the_head_is_followed, 0,
-                        COUNT(refusals));
-}
-
-static void add_f1(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "F1: who speaks last is the head");
-    tcase_add_loop_test(tcase, f1_a_node_that_follows_the_head_goes_to_the_front, 0, COUNT(next));
-    tcase_add_test(tcase, f1_a_newcomer_pushes_the_last_one_off_a_full_ring);
-    tcase_add_test(tcase, f1_the_turn_of_another_is_reported_when_it_stands);
-    tcase_add_loop_test(tcase, f1_a_node_without_a_value_follows_the_head_or_a_silent_one, 0,
-                        COUNT(valueless));
-    tcase_add_test(tcase, f1_a_node_without_a_value_is_no_island);
-    tcase_add_loop_test(tcase, f1_a_node_without_a_value_takes_no_turn_from_me, 0,
-                        COUNT(valueless_beside_me));
-}
-
-static void add_f2(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "F2: two beacons have crossed");
-    tcase_add_loop_test(tcase, f2_of_two_that_have_crossed_the_worse_one_is_followed_by_nobody, 0,
-                        COUNT(crossed));
-    tcase_add_test(tcase, f2_who_follows_a_turn_has_crossed_the_next_one);
-    tcase_add_test(tcase, f2_is_no_new_slot_but_a_turn_begins_anew);
-    tcase_add_test(tcase, f2_a_head_that_was_beaten_is_on_no_ring);
-    tcase_add_test(tcase, f2_two_that_knew_nobody);
-    tcase_add_loop_test(tcase, f2_the_head_that_goes_on_may_have_crossed_as_well, 0, COUNT(orders));
-    tcase_add_loop_test(tcase, f2_nobody_crosses_a_head_that_hands_over, 0, COUNT(handed_over));
-    tcase_add_loop_test(tcase, f2_nobody_crosses_a_head_that_a_hist_told_of, 0, 2);
-    tcase_add_loop_test(tcase, f2_nobody_crosses_what_was_read_late, 0, COUNT(awake));
-    tcase_add_test(tcase, f2_but_one_that_names_nobody_crosses_it);
-    tcase_add_loop_test(tcase, f2_a_python_node_that_names_nobody_is_judged_by_value_and_name, 0,
-                        COUNT(strangers));
-    tcase_add_loop_test(tcase, f2_but_a_copy_that_comes_in_time, 0, 2);
-    tcase_add_test(tcase, f2_even_after_a_rivals_beacon);
-    tcase_add_loop_test(tcase, f2_a_head_that_is_disabled_does_not_defend_its_turn, 0,
-                        COUNT(undefended));
-    tcase_add_loop_test(tcase, i5_a_slot_is_told_of_once_for_each_ring, 0, COUNT(told));
-}
-
-static void add_f3(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "F3: its history goes before what I know");
-    tcase_add_loop_test(tcase, f3_the_history_goes_before_my_ring, 0, COUNT(histories));
-    tcase_add_test(tcase, f3_turns_that_were_missed_are_one_slot);
-    tcase_add_test(tcase, f3_after_missed_turns_the_ring_is_the_one_before_the_last);
-    tcase_add_test(tcase, f3_after_a_history_was_taken_the_ring_is_the_one_behind_its_head);
-    tcase_add_test(tcase, f3_new_parameters_cut_the_ring);
-    tcase_add_loop_test(tcase, f3_two_islands_have_met, 0, COUNT(islands));
-    tcase_add_test(tcase, f3_the_hist_has_the_value_of_the_head_that_was);
-    tcase_add_test(tcase, f3_a_head_that_cannot_lead_any_longer_had_none);
-    tcase_add_loop_test(tcase, f3_nobody_else_says_so, 0, COUNT(silent));
-    tcase_add_test(tcase, f3_a_flood_of_strangers_is_reported_in_part);
-}
-
-static void add_f4(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "F4: the head speaks again");
-    tcase_add_test(tcase, f4_a_hist_about_my_head_is_nothing);
-    tcase_add_test(tcase, f4_a_hist_about_me_is_nothing);
-    tcase_add_test(tcase, f4_a_copy_in_less_than_a_gap_starts_the_timers_anew);
-    tcase_add_test(tcase, f4_the_same_contents_one_gap_later_are_another_turn);
-    tcase_add_loop_test(tcase, f4_other_contents_are_another_turn, 0, COUNT(other_contents));
-    tcase_add_loop_test(tcase, f4_the_beacon_of_a_head_told_of_by_a_hist_is_the_same_turn, 0,
-                        COUNT(overtaken));
-}
-
-static void add_f5(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "F5: what a hist tells");
-    tcase_add_loop_test(tcase, f5_a_hist_is_taken_when_the_head_is_silent, 0,
-                        COUNT(heard_long_ago));
-    tcase_add_test(tcase, f5_that_hist_may_be_about_me);
-    tcase_add_test(tcase, f5_its_head_lives_whatever_was_said);
-    tcase_add_loop_test(tcase, f5_a_pending_node_takes_that_of_a_better_one_that_followed_the_same,
-                        0, COUNT(told_while_pending));
-    tcase_add_test(tcase, f5_a_tagged_node_takes_none);
-    tcase_add_loop_test(tcase, f5_of_two_that_knew_nobody_when_they_began, 0,
-                        COUNT(told_while_alone));
-    tcase_add_test(tcase, f5_a_renewal_obeys_as_well_and_the_tag_ends);
-}
-
-static void add_f6(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "F6: the head does not hear me");
-    tcase_add_loop_test(tcase, f6_the_head_that_goes_on_alone_though_i_am_there_is_deaf, 0,
-                        COUNT(goes_on));
-    tcase_add_loop_test(tcase, f6_nobody_is_deaf_to_one_that_is_not_ready, 0, COUNT(unready));
-    tcase_add_test(tcase, f6_nor_to_one_that_was_not_ready_when_it_said_so);
-    tcase_add_test(tcase, f6_nor_is_a_process_that_began_since);
-    tcase_add_test(tcase, f6_nor_is_one_that_was_not_heard_all_the_time);
-    tcase_add_loop_test(tcase, f6_the_link_has_proven_that_i_said_so, 0, COUNT(proofs));
-    tcase_add_test(tcase, f6_a_deaf_head_counts_as_gone);
-    tcase_add_loop_test(tcase, f6_a_node_that_is_not_the_head_is_deaf_too, 0, 2);
-    tcase_add_test(tcase, f6_a_copy_shows_nothing);
-    tcase_add_test(tcase, f6_nor_is_a_turn_before_its_time_for_its_copy);
-    tcase_add_test(tcase, f6_a_deaf_node_binds_nobody_when_another_leads);
-    tcase_add_loop_test(tcase, f6_until_it_names_another_or_starts_anew, 0, COUNT(deaf_until));
-}
-
-static void add_y1(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "Y1: when I give my turn up");
-    tcase_add_loop_test(tcase,
-                        y1_a_beacon_of_another_ends_my_turn_unless_mine_is_better_or_it_is_in_time,
-                        0, COUNT(against_me));
-    tcase_add_loop_test(tcase, y1_a_python_node_that_names_nobody_is_judged_by_value_and_name, 0,
-                        2);
-    tcase_add_loop_test(tcase, y1_in_time_only_for_one_that_was_awake, 0, COUNT(asleep));
-    tcase_add_loop_test(tcase, y1_a_renewal_stands_by_its_own_beacon_and_the_tag_by_both, 0,
-                        COUNT(against_renewal));
-    tcase_add_loop_test(tcase, y1_of_a_successor_that_goes_on, 0, COUNT(goes_on_beside_me));
-    tcase_add_loop_test(tcase, y1_a_beacon_that_crosses_a_successor_ends_the_tag_though_it_loses, 0,
-                        2);
-    tcase_add_test(tcase, y1_a_kept_tag_answers_as_the_new_heads);
-    tcase_add_loop_test(tcase, y1_a_node_without_a_value_yields_to_one_like_it, 0,
-                        COUNT(without_values));
-}
-
-static void add_w1(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "W1: when I may speak at the earliest");
-    tcase_add_loop_test(tcase, w1_my_head_that_is_over_for_one_gap_and_longer_if_i_cannot_name_it,
-                        0, 2 * COUNT(head_is_over));
-    tcase_add_loop_test(tcase, w1_nobody_speaks_within_two_and_a_half_gap_of_coming, 0,
-                        COUNT(after_coming));
-    tcase_add_loop_test(tcase, w1_nobody_speaks_within_a_gap_after_it_said_that_it_could_not_lead,
-                        0, 2);
-    tcase_add_test(tcase, w1_a_node_that_comes_again_has_forgotten_the_ring);
-}
-
-static void add_m1(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "M1: who says vers so that it is known, and when");
-    tcase_add_test(tcase, m1_who_reports_recover_says_vers_within_one_gap_by_chance);
-    tcase_add_loop_test(tcase, m1_who_has_a_place_says_vers_when_the_head_goes_on_early, 0, 2);
-    tcase_add_loop_test(tcase, m1_nobody_else_does_nor_when_the_head_goes_on_late, 0, COUNT(early));
-    tcase_add_test(tcase, m1_the_introduction_goes_before_the_beacon);
-}
-
-static void add_e1(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "E1: who entered last, after a collision");
-    tcase_add_loop_test(tcase, e1_a_collision_leaves_no_trace_of_the_one_that_lost, 0,
-                        COUNT(same_newcomer));
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("turn");
-    add_p1(suite);
-    add_x1(suite);
-    add_f1(suite);
-    add_f2(suite);
-    add_f3(suite);
-    add_f4(suite);
-    add_f5(suite);
-    add_f6(suite);
-    add_y1(suite);
-    add_w1(suite);
-    add_m1(suite);
-    add_e1(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Several transports as one (B1 to B4): the bond over scripted transports, and its configuration.
+#include "harness/test.h"
 #include "lib/bond/bond.h"
 
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <uv.h>
 
@@ -236,7 +235,10 @@ static void teardown(void)
 
 // --- Tests ---------------------------------------------------------------------------------------
 
-START_TEST(the_bond_is_up_while_any_transport_is)
+FIXTURE(.set_up = setup, .tear_down = teardown);
+CASE("bond");
+
+TEST(the_bond_is_up_while_any_transport_is)
 {
     open_pair("mqtt://one", "udp://two");
     set_up(0, false);
@@ -251,9 +253,8 @@ START_TEST(the_bond_is_up_while_any_transport_is)
     EXPECT("down -0 ");
     ck_assert_uint_eq(slots[0].outages, 1);
 }
-END_TEST
 
-START_TEST(a_packet_goes_to_all_and_one_success_suffices)
+TEST(a_packet_goes_to_all_and_one_success_suffices)
 {
     connect_pair("mqtt://one", "udp://two");
     wires[0].send_result = -ENOTCONN;
@@ -264,9 +265,8 @@ START_TEST(a_packet_goes_to_all_and_one_success_suffices)
     ck_assert_int_eq(send_one(), 0);
     ck_assert(wires[0].sent == 3 && wires[1].sent == 3);
 }
-END_TEST
 
-START_TEST(a_transport_that_ends_leaves_the_others)
+TEST(a_transport_that_ends_leaves_the_others)
 {
     connect_pair("mqtt://one", "udp://two");
     wire_close(&wires[0], false);
@@ -277,9 +277,8 @@ START_TEST(a_transport_that_ends_leaves_the_others)
     uv_run(&loop, UV_RUN_DEFAULT);
     EXPECT("closed ");
 }
-END_TEST
 
-START_TEST(failures_to_open_and_join_are_undone)
+TEST(failures_to_open_and_join_are_undone, .loops = 2)
 {
     if (_i == 0) {
         ck_assert_int_eq(open_pair("mqtt://one", "udp://broken"), ACTOR_EIO);
@@ -291,9 +290,8 @@ START_TEST(failures_to_open_and_join_are_undone)
         ck_assert_int_eq(wires[0].joined, 0);
     }
 }
-END_TEST
 
-START_TEST(brokers_share_topics_limits_and_acknowledgements)
+TEST(brokers_share_topics_limits_and_acknowledgements)
 {
     connect_pair("mqtt://one", "mqtt://two");
     const struct actor_transport_ops *ops = bond_ops(bond);
@@ -306,9 +304,8 @@ START_TEST(brokers_share_topics_limits_and_acknowledgements)
     acknowledge(0, 30);
     EXPECT("ack ack ");
 }
-END_TEST
 
-START_TEST(a_new_broker_does_not_vouch_for_earlier_packets)
+TEST(a_new_broker_does_not_vouch_for_earlier_packets, .loops = 2)
 {
     open_pair("mqtt://one", "mqtt://two");
     set_up(0, true);
@@ -322,9 +319,8 @@ START_TEST(a_new_broker_does_not_vouch_for_earlier_packets)
     acknowledge(1, INT64_MAX);
     EXPECT(_i == 1 ? "ack ack ack " : "missed ack ack ");
 }
-END_TEST
 
-START_TEST(a_node_is_gone_when_no_broker_has_it)
+TEST(a_node_is_gone_when_no_broker_has_it)
 {
     connect_pair("mqtt://one", "mqtt://two");
     report(0, NULL, true);
@@ -343,9 +339,8 @@ START_TEST(a_node_is_gone_when_no_broker_has_it)
     report(1, NULL, false);
     EXPECT("-0 gone ");
 }
-END_TEST
 
-START_TEST(beside_a_lan_a_broker_proves_nothing)
+TEST(beside_a_lan_a_broker_proves_nothing)
 {
     connect_pair("mqtt://one", "udp://two");
     ck_assert(!bond_ops(bond)->proves && !bond_has_presence(bond));
@@ -354,9 +349,8 @@ START_TEST(beside_a_lan_a_broker_proves_nothing)
     report(0, NULL, false);
     EXPECT("here ");
 }
-END_TEST
 
-START_TEST(each_transport_has_its_own_settings)
+TEST(each_transport_has_its_own_settings, .loops = 2)
 {
     actor_link_config_set_login(config, "first", "secret");
     actor_link_config_set_ca(config, "/first.pem");
@@ -375,9 +369,8 @@ START_TEST(each_transport_has_its_own_settings)
              slots[1].settings->url.text);
     EXPECT("me pw /a b /c /k /p id mqtt://me@two?alpn=x");
 }
-END_TEST
 
-START_TEST(setters_override_the_options_of_the_last_url)
+TEST(setters_override_the_options_of_the_last_url)
 {
     const struct transport_settings *first = config->transports;
     actor_link_config_set_url(config, "custom://one?key=its-own");
@@ -397,40 +390,14 @@ START_TEST(setters_override_the_options_of_the_last_url)
     ck_assert_int_eq(actor_link_config_set_url(config, "mqtt://one?ca="), ACTOR_EINVAL);
 #endif
 }
-END_TEST
 
 static const char *const bad_urls[] = {"two", "mqtt://two?ca=", "mqtt://two?ca=/a&ca=/b",
                                        "mqtt://two?key=%zz", "mqtt://two?client-id=%0a"};
 
-START_TEST(a_refused_url_is_remembered)
+TEST(a_refused_url_is_remembered, .loops = sizeof bad_urls / sizeof *bad_urls)
 {
     actor_link_config_set_keys(config, "/keys");
     ck_assert_int_eq(actor_link_config_add_url(config, bad_urls[_i]), ACTOR_EINVAL);
     ck_assert_int_eq(actor_link_config_add_url(config, "local:/other"), ACTOR_OK);
     ck_assert_int_eq(actor_link_config_check(config), ACTOR_EINVAL);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("bond");
-    TCase *tests = tcase_create("bond");
-    tcase_add_checked_fixture(tests, setup, teardown);
-    tcase_add_test(tests, the_bond_is_up_while_any_transport_is);
-    tcase_add_test(tests, a_packet_goes_to_all_and_one_success_suffices);
-    tcase_add_test(tests, a_transport_that_ends_leaves_the_others);
-    tcase_add_loop_test(tests, failures_to_open_and_join_are_undone, 0, 2);
-    tcase_add_test(tests, brokers_share_topics_limits_and_acknowledgements);
-    tcase_add_loop_test(tests, a_new_broker_does_not_vouch_for_earlier_packets, 0, 2);
-    tcase_add_test(tests, a_node_is_gone_when_no_broker_has_it);
-    tcase_add_test(tests, beside_a_lan_a_broker_proves_nothing);
-    tcase_add_loop_test(tests, each_transport_has_its_own_settings, 0, 2);
-    tcase_add_test(tests, setters_override_the_options_of_the_last_url);
-    tcase_add_loop_test(tests, a_refused_url_is_remembered, 0, sizeof bad_urls / sizeof *bad_urls);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,11 +2,10 @@
 // Simulates the bootstrap (Q19): nodes start in any order, discover each other late, are
 // killed, cut off and lose their stores. A failure names the seed that replays it.
 #include "base/util/time_units.h"
+#include "harness/test.h"
 #include "sim/world/prng.h"
 #include "strict/cluster/bootstrap.h"
 
-#include <check.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum {
@@ -309,7 +308,10 @@ static void start_together(uint64_t seed, enum fault fault)
 
 // --- Tests ---------------------------------------------------------------------------------------
 
-START_TEST(three_to_nine_nodes_form_one_complete_cluster)
+FIXTURE(.tear_down = free_world, .timeout_s = 300);
+CASE("bootstrap");
+
+TEST(three_to_nine_nodes_form_one_complete_cluster)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         start_together(seed, NO_FAULT);
@@ -317,9 +319,8 @@ START_TEST(three_to_nine_nodes_form_one_complete_cluster)
                       count_clusters());
     }
 }
-END_TEST
 
-START_TEST(one_cluster_forms_despite_faults)
+TEST(one_cluster_forms_despite_faults)
 {
     int early = 0;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
@@ -331,9 +332,9 @@ START_TEST(one_cluster_forms_despite_faults)
     }
     ck_assert_int_gt(early, SEEDS / 10);
 }
-END_TEST
 
-START_TEST(a_planted_fault_makes_two_clusters)
+TEST(a_planted_fault_makes_two_clusters, .first = FORGETS_BALLOTS,
+     .loops = SKIPS_DISCOVERY + 1 - FORGETS_BALLOTS)
 {
     bool is_split = false;
     for (uint64_t seed = 1; seed <= SEEDS && !is_split; seed++) {
@@ -346,9 +347,8 @@ START_TEST(a_planted_fault_makes_two_clusters)
     }
     ck_assert(is_split);
 }
-END_TEST
 
-START_TEST(a_malformed_report_is_refused)
+TEST(a_malformed_report_is_refused)
 {
     static const struct bootstrap_report malformed[] = {
         {.promised = {1, 1}, .accepted = {2, 1}, .list = {1}},
@@ -366,24 +366,4 @@ START_TEST(a_malformed_report_is_refused)
         bootstrap_encode(&malformed[i], bytes);
         ck_assert(!bootstrap_decode(&report, bytes, sizeof bytes));
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("bootstrap");
-    TCase *tests = tcase_create("bootstrap");
-    tcase_set_timeout(tests, 300);
-    tcase_add_checked_fixture(tests, NULL, free_world);
-    tcase_add_test(tests, three_to_nine_nodes_form_one_complete_cluster);
-    tcase_add_test(tests, one_cluster_forms_despite_faults);
-    tcase_add_loop_test(tests, a_planted_fault_makes_two_clusters, FORGETS_BALLOTS,
-                        SKIPS_DISCOVERY + 1);
-    tcase_add_test(tests, a_malformed_report_is_refused);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
