@@ -4,14 +4,13 @@
 #include "asyncactor/actor.h"
 #include "core/wire/codec.h"
 #include "fake.h"
+#include "harness/test.h"
 #include "lib/group/group.h"
 #include "time_syscalls.h"
 
-#include <check.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -140,13 +139,15 @@ static void free_it(void)
     first = NULL;
 }
 
-START_TEST(one_that_frees_its_actor_hears_nothing_more)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("callbacks");
+
+TEST(one_that_frees_its_actor_hears_nothing_more)
 {
     ck_assert_str_eq(lead_and(free_it), "g tag\n(done)\n");
     ck_assert(!link_has_group(node, "g"));
     ck_assert_int_eq(actor_new(&first, node, config, on_event, NULL), ACTOR_OK);
 }
-END_TEST
 
 static void block(void)
 {
@@ -156,13 +157,12 @@ static void block(void)
     ck_assert_int_eq(actor_tagged_until(first), 0);
 }
 
-START_TEST(one_that_blocks_has_no_turn_when_that_is_over)
+TEST(one_that_blocks_has_no_turn_when_that_is_over)
 {
     lead_and(block);
     pass(S);
     ck_assert_str_eq(told, "g tag\n(done)\ng untag suspend\n");
 }
-END_TEST
 
 static void disable(void)
 {
@@ -173,11 +173,10 @@ static void disable(void)
     ck_assert_uint_eq(actor_role(first) & (ACTOR_ROLE_TURN | ACTOR_ROLE_STEADY), 0);
 }
 
-START_TEST(one_that_disables_has_no_turn_at_once)
+TEST(one_that_disables_has_no_turn_at_once)
 {
     ck_assert_str_eq(lead_and(disable), "g tag\n(done)\ng untag disabled\n");
 }
-END_TEST
 
 static void disable_and_enable(void)
 {
@@ -193,21 +192,19 @@ static void enable_and_disable(void)
 }
 
 // In their order: both are carried out.
-START_TEST(requests_are_carried_out_in_the_order_of_the_calls)
+TEST(requests_are_carried_out_in_the_order_of_the_calls)
 {
     ck_assert_str_eq(lead_and(disable_and_enable), "g tag\n(done)\ng untag disabled\n");
     pass(30 * S);
     ck_assert_ptr_nonnull(strstr(strstr(told, "untag disabled\n"), "\ng tag\n"));
 }
-END_TEST
 
-START_TEST(the_last_of_two_that_contradict_stands)
+TEST(the_last_of_two_that_contradict_stands)
 {
     ck_assert_str_eq(lead_and(enable_and_disable), "g tag\n(done)\ng untag disabled\n");
     pass(30 * S);
     ck_assert_str_eq(told, "g tag\n(done)\ng untag disabled\n");
 }
-END_TEST
 
 static void change_parameters(void)
 {
@@ -221,14 +218,13 @@ static void change_parameters(void)
     ck_assert_int_eq(params.cycle_ns, 10 * S);
 }
 
-START_TEST(one_that_changes_parameters_is_told_them)
+TEST(one_that_changes_parameters_is_told_them)
 {
     struct actor_params params;
     ck_assert_str_eq(lead_and(change_parameters), "g tag\n(done)\ng setup\n");
     ck_assert_int_eq(actor_params(first, &params), ACTOR_OK);
     ck_assert_int_eq(params.cycle_ns, 20 * S);
 }
-END_TEST
 
 static void join_another(void)
 {
@@ -236,24 +232,22 @@ static void join_another(void)
     ck_assert_int_eq(actor_new(&second, node, config, on_event, NULL), ACTOR_OK);
 }
 
-START_TEST(one_that_joins_a_group_is_told_of_it_later)
+TEST(one_that_joins_a_group_is_told_of_it_later)
 {
     ck_assert_str_eq(lead_and(join_another), "g tag\n(done)\nh setup\nh link-up\nh settling\n");
 }
-END_TEST
 
 static void shut_down(void)
 {
     actor_link_shutdown(node);
 }
 
-START_TEST(one_that_shuts_down_ends_its_turn_and_then_the_loop)
+TEST(one_that_shuts_down_ends_its_turn_and_then_the_loop)
 {
     ck_assert_str_eq(lead_and(shut_down), "g tag\n(done)\ng untag stop\n");
     ck_assert_int_eq(actor_link_run(node), ACTOR_OK);
     ck_assert_int_eq(actor_new(&second, node, config, on_event, NULL), ACTOR_ESTATE);
 }
-END_TEST
 
 static void run_inside(void)
 {
@@ -265,28 +259,25 @@ static void run_inside(void)
     ck_assert_int_eq(actor_link_next(node, &event, -1), ACTOR_ESTATE);
 }
 
-START_TEST(no_second_loop_runs_inside)
+TEST(no_second_loop_runs_inside)
 {
     ck_assert_str_eq(lead_and(run_inside), "g tag\n(done)\n");
 }
-END_TEST
 
 static void free_link(void)
 {
     actor_link_free(node);
 }
 
-START_TEST(a_link_that_is_freed_inside_ends_the_process)
+TEST(a_link_that_is_freed_inside_ends_the_process, .signal = SIGABRT)
 {
     lead_and(free_link);
 }
-END_TEST
 
-START_TEST(a_link_that_is_freed_before_its_actors_ends_the_process)
+TEST(a_link_that_is_freed_before_its_actors_ends_the_process, .signal = SIGABRT)
 {
     actor_link_free(node);
 }
-END_TEST
 
 // --- May act -------------------------------------------------------------------------------------
 
@@ -338,7 +329,7 @@ static void meddle(int number)
     }
 }
 
-START_TEST(it_never_may_act_after_its_turn)
+TEST(it_never_may_act_after_its_turn)
 {
     enum { TRIES = 10000 };
     int found = 0;
@@ -358,9 +349,8 @@ START_TEST(it_never_may_act_after_its_turn)
     }
     ck_assert_int_gt(found, TRIES / 20);
 }
-END_TEST
 
-START_TEST(roles_are_asked_for_together)
+TEST(roles_are_asked_for_together)
 {
     lead_and(run_inside);
     ck_assert(actor_may_act(first, ACTOR_ROLE_TURN, S));
@@ -377,46 +367,13 @@ START_TEST(roles_are_asked_for_together)
     ck_assert(!actor_may_act(first, ACTOR_ROLE_TURN, -1));
     ck_assert(!actor_may_act(NULL, ACTOR_ROLE_TURN, 0));
 }
-END_TEST
 
 // --- The end of a loop ---------------------------------------------------------------------------
 
-START_TEST(run_returns_what_has_ended_it)
+TEST(run_returns_what_has_ended_it)
 {
     told[0] = '\0';
     opened.host_ops->closed(opened.host); // the transport gives up by itself
     ck_assert_int_eq(actor_link_run(node), ACTOR_EIO);
     ck_assert_ptr_nonnull(strstr(told, "link-down the transport has stopped unexpectedly"));
-}
-END_TEST
-
-int main(void)
-{
-    const char *fork = getenv("CK_FORK");
-    Suite *suite = suite_create("callbacks");
-    TCase *tests = tcase_create("callbacks");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, one_that_frees_its_actor_hears_nothing_more);
-    tcase_add_test(tests, one_that_blocks_has_no_turn_when_that_is_over);
-    tcase_add_test(tests, one_that_disables_has_no_turn_at_once);
-    tcase_add_test(tests, requests_are_carried_out_in_the_order_of_the_calls);
-    tcase_add_test(tests, the_last_of_two_that_contradict_stands);
-    tcase_add_test(tests, one_that_changes_parameters_is_told_them);
-    tcase_add_test(tests, one_that_joins_a_group_is_told_of_it_later);
-    tcase_add_test(tests, one_that_shuts_down_ends_its_turn_and_then_the_loop);
-    tcase_add_test(tests, no_second_loop_runs_inside);
-    tcase_add_test(tests, it_never_may_act_after_its_turn);
-    tcase_add_test(tests, roles_are_asked_for_together);
-    tcase_add_test(tests, run_returns_what_has_ended_it);
-    if (fork == NULL || strcmp(fork, "no") != 0) {
-        tcase_add_test_raise_signal(tests, a_link_that_is_freed_inside_ends_the_process, SIGABRT);
-        tcase_add_test_raise_signal(tests, a_link_that_is_freed_before_its_actors_ends_the_process,
-                                    SIGABRT);
-    }
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

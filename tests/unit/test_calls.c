@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The calls and locks of one node, which leads a strict group of its own: real objects, and a
 // member that does what the test says.
-#include <check.h>
 
+#include "harness/test.h"
 #include "strict/client/locks.h"
 
 #include <stdio.h>
@@ -186,9 +186,12 @@ static void call(const char *operation, const void *arguments, size_t len, int *
                                                            .context = done}));
 }
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("caller");
+
 // Several waits end at once, again and again. All members keep each answer until it is confirmed,
 // and there are so many places for them.
-START_TEST(answers_that_come_together_are_confirmed)
+TEST(answers_that_come_together_are_confirmed)
 {
     static const uint8_t wait[] = {0x81, 0xa1, 0x64, 'w', 'a', 'i', 't', 0xf5};
     static const uint8_t values[] = {0x80 + WAITERS, 1, 2, 3, 4, 5};
@@ -205,10 +208,9 @@ START_TEST(answers_that_come_together_are_confirmed)
         ck_assert_msg(taken == WAITERS, "turn %d: %d of %d", turn, taken, WAITERS);
     }
 }
-END_TEST
 
 // As many calls are under way as answers are kept: none of them is sent twice for want of room.
-START_TEST(so_many_calls_are_under_way)
+TEST(so_many_calls_are_under_way)
 {
     static const uint8_t value[] = {0x81, 1};
     int done = 0;
@@ -222,11 +224,10 @@ START_TEST(so_many_calls_are_under_way)
         ck_assert_uint_le(member.index - before, OBJECTS_CALLS_MAX + 1); // and the session
     }
 }
-END_TEST
 
 // A caller has given up before the leader has its call, which then stands in line. What comes is
 // not for it.
-START_TEST(nobody_stands_in_line_who_has_given_up)
+TEST(nobody_stands_in_line_who_has_given_up)
 {
     static const uint8_t wait[] = {0x81, 0xa1, 0x64, 'w', 'a', 'i', 't', 0xf5}, value[] = {0x81, 1};
     int taken = 0, put = 0, last = 0;
@@ -252,7 +253,6 @@ START_TEST(nobody_stands_in_line_who_has_given_up)
     ck_assert_int_eq(taken, 1);
     ck_assert_int_eq(last, 1);
 }
-END_TEST
 
 // --- Locks --------------------------------------------------------------------------------------
 
@@ -296,7 +296,7 @@ static int held(void)
 
 // The leader confirms a sign that was sent before the lock came: that holds it, from when it was
 // sent.
-START_TEST(a_lock_comes_while_a_sign_is_under_way)
+TEST(a_lock_comes_while_a_sign_is_under_way)
 {
     request(&said, false, 0);
     run();
@@ -317,11 +317,10 @@ START_TEST(a_lock_comes_while_a_sign_is_under_way)
     ck_assert_int_eq(second.count, 1);
     ck_assert_int_eq(second.until_ns, member.now_ns + 9 * NS_PER_S);
 }
-END_TEST
 
 // Nobody has confirmed a sign for too long. The cluster may not know that the lock is lost: a new
 // leader has begun all leases anew, and later signs would hold it for ever.
-START_TEST(a_lock_that_is_lost_is_given_up)
+TEST(a_lock_that_is_lost_is_given_up)
 {
     request(&said, false, 0);
     run();
@@ -334,11 +333,10 @@ START_TEST(a_lock_that_is_lost_is_given_up)
     run();
     ck_assert_int_eq(held(), OBJECTS_NONE);
 }
-END_TEST
 
 // This node was cut off when it got the lock, and its lease has ended since. Its session lives, and
 // the leader, which knows more than this member does, confirms that.
-START_TEST(a_lock_that_came_too_late_is_lost)
+TEST(a_lock_that_came_too_late_is_lost)
 {
     uint8_t command[OBJECTS_COMMAND_MAX];
     request(&said, false, 0);
@@ -357,7 +355,6 @@ START_TEST(a_lock_that_came_too_late_is_lost)
     locks_poll(&locks, member.now_ns);
     ck_assert(said.count == 1 && said.until_ns == 0);
 }
-END_TEST
 
 // What others hear of a lock: "new", "renewed", ..., in their order.
 struct news {
@@ -386,7 +383,7 @@ static void hold(struct said *said)
     confirm_sign();
 }
 
-START_TEST(what_is_held_is_told_from_its_begin_to_its_end)
+TEST(what_is_held_is_told_from_its_begin_to_its_end)
 {
     struct news news = {0};
     locks_set_observer(&locks, observer, &news);
@@ -405,9 +402,8 @@ START_TEST(what_is_held_is_told_from_its_begin_to_its_end)
     locks_free(&locks);
     ck_assert_str_eq(news.text, "+new +renewed -released +new -lease +new -stop ");
 }
-END_TEST
 
-START_TEST(whoever_hears_of_a_lock_may_give_it_up)
+TEST(whoever_hears_of_a_lock_may_give_it_up)
 {
     struct news news = {.gives_up = true};
     locks_set_observer(&locks, observer, &news);
@@ -415,7 +411,6 @@ START_TEST(whoever_hears_of_a_lock_may_give_it_up)
     ck_assert_str_eq(news.text, "+new -released ");
     ck_assert_int_eq(said.count, 0);
 }
-END_TEST
 
 // Lets a millisecond pass, in which the cluster answers everything.
 static void settle(void)
@@ -427,7 +422,7 @@ static void settle(void)
     confirm_sign();
 }
 
-START_TEST(requests_of_one_node_hold_a_lock_in_turn)
+TEST(requests_of_one_node_hold_a_lock_in_turn)
 {
     request(&said, true, 0);
     request(&second, true, 0);
@@ -445,9 +440,8 @@ START_TEST(requests_of_one_node_hold_a_lock_in_turn)
     settle();
     ck_assert(held() == OBJECTS_NONE && third.count == 1 && locks.count == 0);
 }
-END_TEST
 
-START_TEST(a_local_waiter_times_out)
+TEST(a_local_waiter_times_out)
 {
     hold(&said);
     request(&second, true, NS_PER_S);
@@ -458,10 +452,9 @@ START_TEST(a_local_waiter_times_out)
     ck_assert_str_eq(second.reason, "timeout");
     ck_assert(said.until_ns != 0);
 }
-END_TEST
 
 // The `take` is in the leader's log when the request times out, and commits later.
-START_TEST(a_grant_after_the_timeout_is_released)
+TEST(a_grant_after_the_timeout_is_released)
 {
     hold(&said);
     release();
@@ -475,7 +468,6 @@ START_TEST(a_grant_after_the_timeout_is_released)
     run();
     ck_assert(held() == OBJECTS_NONE && second.count == 1 && locks.count == 0);
 }
-END_TEST
 
 static void apply_as_other_node(uint64_t session, uint64_t number, const char *operation)
 {
@@ -486,7 +478,7 @@ static void apply_as_other_node(uint64_t session, uint64_t number, const char *o
                   objects_command_call(command, sizeof command, &other));
 }
 
-START_TEST(an_abandoned_waiter_leaves_the_cluster_queue)
+TEST(an_abandoned_waiter_leaves_the_cluster_queue)
 {
     uint8_t command[100];
     uint64_t session = ++member.index;
@@ -503,7 +495,6 @@ START_TEST(an_abandoned_waiter_leaves_the_cluster_queue)
     apply_as_other_node(session, 2, "release");
     ck_assert(held() == OBJECTS_NONE && said.count == 0);
 }
-END_TEST
 
 static void call_object(const char *object, const char *operation, const char *cbor, size_t len)
 {
@@ -514,7 +505,7 @@ static void call_object(const char *object, const char *operation, const char *c
     run();
 }
 
-START_TEST(a_request_waits_for_a_plain_take_of_its_own_session)
+TEST(a_request_waits_for_a_plain_take_of_its_own_session)
 {
     call_object("lock/x", "take", NULL, 0);
     request(&said, true, 0);
@@ -526,10 +517,9 @@ START_TEST(a_request_waits_for_a_plain_take_of_its_own_session)
     settle();
     ck_assert(said.until_ns != 0);
 }
-END_TEST
 
 // Every acknowledgement arrives after several later keepalives were sent.
-START_TEST(a_lock_is_held_over_a_long_round_trip)
+TEST(a_lock_is_held_over_a_long_round_trip)
 {
     enum { STEPS = 30 }; // of 0.1 s in a round trip
     uint64_t tickets[STEPS] = {0};
@@ -549,9 +539,8 @@ START_TEST(a_lock_is_held_over_a_long_round_trip)
         ck_assert_int_le(said.until_ns, member.now_ns + 6 * NS_PER_S); // counted from the send
     }
 }
-END_TEST
 
-START_TEST(keepalives_follow_the_shortest_ttl_of_the_session)
+TEST(keepalives_follow_the_shortest_ttl_of_the_session)
 {
     // ["k", 1, {"ttl": 1, "session": true}]
     static const char entry[] = "\x83\x61k\x01\xa2\x63ttl\x01\x67session\xf5";
@@ -564,33 +553,4 @@ START_TEST(keepalives_follow_the_shortest_ttl_of_the_session)
     member.now_ns += NS_PER_S / 2;
     settle();
     ck_assert_uint_lt(member.ticket, (uint64_t)member.now_ns);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("caller");
-    TCase *tcase = tcase_create("caller");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, answers_that_come_together_are_confirmed);
-    tcase_add_test(tcase, so_many_calls_are_under_way);
-    tcase_add_test(tcase, nobody_stands_in_line_who_has_given_up);
-    tcase_add_test(tcase, a_lock_comes_while_a_sign_is_under_way);
-    tcase_add_test(tcase, a_lock_that_is_lost_is_given_up);
-    tcase_add_test(tcase, a_lock_that_came_too_late_is_lost);
-    tcase_add_test(tcase, what_is_held_is_told_from_its_begin_to_its_end);
-    tcase_add_test(tcase, whoever_hears_of_a_lock_may_give_it_up);
-    tcase_add_test(tcase, requests_of_one_node_hold_a_lock_in_turn);
-    tcase_add_test(tcase, a_local_waiter_times_out);
-    tcase_add_test(tcase, a_grant_after_the_timeout_is_released);
-    tcase_add_test(tcase, an_abandoned_waiter_leaves_the_cluster_queue);
-    tcase_add_test(tcase, a_request_waits_for_a_plain_take_of_its_own_session);
-    tcase_add_test(tcase, a_lock_is_held_over_a_long_round_trip);
-    tcase_add_test(tcase, keepalives_follow_the_shortest_ttl_of_the_session);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The values of shared objects between JSON and CBOR: converted exactly, or refused.
 #include "asyncactor/strict.h"
+#include "harness/test.h"
 
-#include <check.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define BYTES(text) text, sizeof(text) - 1
@@ -14,6 +13,8 @@ struct pair {
     const char *json;
 };
 
+CASE("cbor_json");
+
 static const struct pair both_ways[] = {
     {BYTES("\xfb\x7f\xef\xff\xff\xff\xff\xff\xff"), "1.7976931348623157e308"},
     {BYTES("\xfb\x3f\xb9\x99\x99\x99\x99\x99\x9a"), "0.1"},
@@ -23,7 +24,7 @@ static const struct pair both_ways[] = {
     {BYTES("\xa2\x61k\x01\x60\xa0"), "{\"k\": 1, \"\": {}}"},
 };
 
-START_TEST(a_value_converts_both_ways)
+TEST(a_value_converts_both_ways, .loops = sizeof both_ways / sizeof *both_ways)
 {
     const struct pair *pair = &both_ways[_i];
     char cbor[32], json[64];
@@ -35,7 +36,6 @@ START_TEST(a_value_converts_both_ways)
     ck_assert_int_eq(actor_cbor_to_json(cbor, pair->len, json, json_len), ACTOR_EINVAL);
     ck_assert_int_eq(actor_json_to_cbor(pair->json, cbor, pair->len - 1), ACTOR_EINVAL);
 }
-END_TEST
 
 // Values that only a program of the library can store.
 static const struct pair one_way[] = {
@@ -50,13 +50,12 @@ static const struct pair one_way[] = {
     {BYTES("\xa2\x62k\x00\x01\x81\x61x\x02"), "{\"k\\u0000\": 1, \"[\\\"x\\\"]\": 2}"},
 };
 
-START_TEST(a_value_beyond_the_json_parser_is_written_exactly)
+TEST(a_value_beyond_the_json_parser_is_written_exactly, .loops = sizeof one_way / sizeof *one_way)
 {
     char json[64];
     ck_assert_int_gt(actor_cbor_to_json(one_way[_i].cbor, one_way[_i].len, json, sizeof json), 0);
     ck_assert_str_eq(json, one_way[_i].json);
 }
-END_TEST
 
 static const struct pair refused[] = {
     {BYTES("\x82\x01"), "a truncated array"},
@@ -68,27 +67,9 @@ static const struct pair refused[] = {
     {BYTES("\x7f\x61x\xff"), "a chunked string"},
 };
 
-START_TEST(what_cannot_be_converted_is_refused)
+TEST(what_cannot_be_converted_is_refused, .loops = sizeof refused / sizeof *refused)
 {
     char json[64];
     int result = actor_cbor_to_json(refused[_i].cbor, refused[_i].len, json, sizeof json);
     ck_assert_msg(result == ACTOR_EINVAL, "%s gives %d", refused[_i].json, result);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("cbor_json");
-    TCase *tests = tcase_create("cbor_json");
-    tcase_add_loop_test(tests, a_value_converts_both_ways, 0, sizeof both_ways / sizeof *both_ways);
-    tcase_add_loop_test(tests, a_value_beyond_the_json_parser_is_written_exactly, 0,
-                        sizeof one_way / sizeof *one_way);
-    tcase_add_loop_test(tests, what_cannot_be_converted_is_refused, 0,
-                        sizeof refused / sizeof *refused);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Tests how actorctl reads its command line, and what its table says of itself.
 #include "ctl/commands.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -29,7 +29,9 @@ static bool read_line(const char *text)
     return commands_parse(&args, count, words, why, sizeof why);
 }
 
-START_TEST(options_may_stand_before_and_behind_a_command)
+CASE("commands");
+
+TEST(options_may_stand_before_and_behind_a_command)
 {
     ck_assert(read_line("actorctl --socket a.sock -g backup --json status"));
     ck_assert_str_eq(args.socket, "a.sock");
@@ -41,9 +43,8 @@ START_TEST(options_may_stand_before_and_behind_a_command)
     ck_assert_int_eq(args.count, 1);
     ck_assert_str_eq(args.arguments[0], "b");
 }
-END_TEST
 
-START_TEST(what_run_starts_keeps_its_own_options)
+TEST(what_run_starts_keeps_its_own_options)
 {
     ck_assert(read_line("actorctl run --turn --grace 2.5 -- sleep --json 5"));
     ck_assert(args.is_turn && !args.is_json);
@@ -54,15 +55,13 @@ START_TEST(what_run_starts_keeps_its_own_options)
     ck_assert(!args.wants_help);
     ck_assert_int_eq(args.grace_ns, -1);
 }
-END_TEST
 
-START_TEST(a_value_may_be_less_than_0)
+TEST(a_value_may_be_less_than_0)
 {
     ck_assert(read_line("actorctl value -5"));
     ck_assert_int_eq(args.count, 1);
     ck_assert_str_eq(args.arguments[0], "-5");
 }
-END_TEST
 
 static const char *const negative[] = {
     "actorctl --json call list/l set -1 -2.5",    "actorctl call list/l set -1 -2.5 --json",
@@ -70,7 +69,7 @@ static const char *const negative[] = {
     "actorctl call --json list/l set -- -1 -2.5", "actorctl call --json -- list/l set -1 -2.5",
 };
 
-START_TEST(negative_numbers_are_arguments_among_options)
+TEST(negative_numbers_are_arguments_among_options, .loops = sizeof negative / sizeof *negative)
 {
     ck_assert_msg(read_line(negative[_i]), "%s", why);
     ck_assert(args.is_json);
@@ -80,7 +79,6 @@ START_TEST(negative_numbers_are_arguments_among_options)
         ck_assert_pstr_eq(args.arguments[i], wanted[i]);
     }
 }
-END_TEST
 
 static const struct {
     const char *line, *why;
@@ -100,12 +98,11 @@ static const struct {
     {"actorctl handover a b", "usage: actorctl [OPTION]... handover [--steady] [NODE]"},
 };
 
-START_TEST(a_fault_is_told_in_words)
+TEST(a_fault_is_told_in_words, .loops = sizeof bad / sizeof *bad)
 {
     ck_assert(!read_line(bad[_i].line));
     ck_assert_ptr_nonnull(strstr(why, bad[_i].why));
 }
-END_TEST
 
 // Returns what may stand for the last word, with spaces between.
 static const char *complete(const char *text, const char *begun)
@@ -124,7 +121,7 @@ static const char *complete(const char *text, const char *begun)
     return found;
 }
 
-START_TEST(each_word_is_completed_by_what_may_stand_there)
+TEST(each_word_is_completed_by_what_may_stand_there)
 {
     ck_assert_str_eq(complete("actorctl", "st"), "status stations stop start strict ");
     ck_assert_str_eq(complete("actorctl -g status", "ha"), "handover ");
@@ -133,24 +130,4 @@ START_TEST(each_word_is_completed_by_what_may_stand_there)
     ck_assert_str_eq(complete("actorctl run", "--t"), "--token-file --turn --timeout ");
     ck_assert_str_eq(complete("actorctl status", "--t"), "--token-file --timeout ");
     ck_assert_str_eq(complete("actorctl run --", "--t"), "");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("commands");
-    TCase *tests = tcase_create("commands");
-    tcase_add_test(tests, options_may_stand_before_and_behind_a_command);
-    tcase_add_test(tests, what_run_starts_keeps_its_own_options);
-    tcase_add_test(tests, a_value_may_be_less_than_0);
-    tcase_add_loop_test(tests, negative_numbers_are_arguments_among_options, 0,
-                        sizeof negative / sizeof *negative);
-    tcase_add_loop_test(tests, a_fault_is_told_in_words, 0, sizeof bad / sizeof *bad);
-    tcase_add_test(tests, each_word_is_completed_by_what_may_stand_there);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

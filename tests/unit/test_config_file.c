@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The file of settings: what is taken, and what is said about each thing that is wrong in it.
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "daemon/config/config_file.h"
+#include "harness/test.h"
 
 static struct settings settings;
 static struct diagnostics diagnostics;
@@ -37,7 +37,10 @@ static int64_t cycle_ms_of(int group)
     return times.cycle_ns / 1000000;
 }
 
-START_TEST(a_section_is_a_group_and_beats_what_stands_outside)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("file");
+
+TEST(a_section_is_a_group_and_beats_what_stands_outside)
 {
     read_text("node = gw-03\n"
               "cycle = 7\n"
@@ -50,9 +53,8 @@ START_TEST(a_section_is_a_group_and_beats_what_stands_outside)
     ck_assert_int_eq(cycle_ms_of(0), 5000);
     ck_assert_int_eq(cycle_ms_of(1), 7000);
 }
-END_TEST
 
-START_TEST(lists_have_each_element_once)
+TEST(lists_have_each_element_once)
 {
     static const char *const places[] = {"/a", "/b", "/c", "/d", "/e", "/f"};
     read_text("listen = { /a, /b }\n"
@@ -64,7 +66,6 @@ START_TEST(lists_have_each_element_once)
         ck_assert_str_eq(settings.listen[i], places[i]);
     }
 }
-END_TEST
 
 static const char *const good[] = {
     "",
@@ -87,12 +88,11 @@ static const char *const good[] = {
     "tag = { \"site=north\", \"rack=3\" }\n",
 };
 
-START_TEST(what_is_allowed_is_taken)
+TEST(what_is_allowed_is_taken, .loops = sizeof good / sizeof *good)
 {
     read_text(good[_i]);
     ck_assert_msg(diagnostics.count == 0, "%s: %s", good[_i], diagnostics.lines[0]);
 }
-END_TEST
 
 static const struct {
     const char *text, *why;
@@ -236,7 +236,7 @@ static const struct {
     {"node = \"\xff\"\n", "x.conf:1: node \\xff: a node's name must be 1 to 64 bytes"},
 };
 
-START_TEST(what_is_wrong_is_said_with_its_line)
+TEST(what_is_wrong_is_said_with_its_line, .loops = sizeof bad / sizeof *bad)
 {
     bool is_said = false;
     read_text(bad[_i].text);
@@ -247,14 +247,12 @@ START_TEST(what_is_wrong_is_said_with_its_line)
     ck_assert_msg(is_said, "%s: %s", bad[_i].text,
                   diagnostics.count > 0 ? diagnostics.lines[0] : "no fault");
 }
-END_TEST
 
-START_TEST(all_bad_values_are_said_at_once)
+TEST(all_bad_values_are_said_at_once)
 {
     read_text("cycle = ten\ngap = x\ngroup a { nodes = 0 }\ngroup b { nodes = 0 }\n");
     ck_assert_int_eq(diagnostics.count, 4);
 }
-END_TEST
 
 // Each file means what its plain form means.
 static const struct {
@@ -280,7 +278,7 @@ static const struct {
     {"on { event = * exec = { x, --y=1 } }", "on { event = '*' exec = { x, '--y=1' } }"},
 };
 
-START_TEST(usual_spellings_mean_the_plain_form)
+TEST(usual_spellings_mean_the_plain_form, .loops = sizeof spellings / sizeof *spellings)
 {
     struct raw_values *plain = calloc(1, sizeof *plain);
     config_file_parse(plain, "plain.conf", spellings[_i].plain, &diagnostics);
@@ -295,9 +293,8 @@ START_TEST(usual_spellings_mean_the_plain_form)
     }
     raw_values_free(plain);
 }
-END_TEST
 
-START_TEST(hooks_take_units_and_lists_of_events)
+TEST(hooks_take_units_and_lists_of_events)
 {
     read_text("on { event = { Steady, unsteady } exec = x timeout = 1.5m }");
     ck_assert_msg(diagnostics.count == 0, "%s", diagnostics.lines[0]);
@@ -305,26 +302,4 @@ START_TEST(hooks_take_units_and_lists_of_events)
     ck_assert(hook->events ==
               (UINT64_C(1) << ACTOR_EVENT_STEADY | UINT64_C(1) << ACTOR_EVENT_UNSTEADY));
     ck_assert_int_eq(hook->task.timeout_ns, 90000000000);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("file");
-    TCase *tests = tcase_create("file");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, a_section_is_a_group_and_beats_what_stands_outside);
-    tcase_add_test(tests, lists_have_each_element_once);
-    tcase_add_loop_test(tests, what_is_allowed_is_taken, 0, sizeof good / sizeof *good);
-    tcase_add_loop_test(tests, what_is_wrong_is_said_with_its_line, 0, sizeof bad / sizeof *bad);
-    tcase_add_loop_test(tests, usual_spellings_mean_the_plain_form, 0,
-                        sizeof spellings / sizeof *spellings);
-    tcase_add_test(tests, hooks_take_units_and_lists_of_events);
-    tcase_add_test(tests, all_bad_values_are_said_at_once);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,12 +3,11 @@
 #include "asyncactor/presence.h"
 #include "core/wire/codec.h"
 #include "fake.h"
+#include "harness/test.h"
 #include "lib/group/group.h"
 #include "time_syscalls.h"
 
-#include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -141,7 +140,10 @@ static void restart_broker(void)
     opened.host_ops->up(opened.host);
 }
 
-START_TEST(events_are_prompt_by_default)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("confirmed");
+
+TEST(events_are_prompt_by_default)
 {
     actor_config_free(config);
     config = actor_config_new();
@@ -149,9 +151,8 @@ START_TEST(events_are_prompt_by_default)
     report("b", NULL);
     EXPECT("leave b lost;");
 }
-END_TEST
 
-START_TEST(crash_waits_only_for_the_brokers_answer)
+TEST(crash_waits_only_for_the_brokers_answer, .loops = 2)
 {
     frees_at_leave = _i == 1;
     start_beside_b();
@@ -161,7 +162,6 @@ START_TEST(crash_waits_only_for_the_brokers_answer)
     pass_ms(30);
     EXPECT("leave b lost;");
 }
-END_TEST
 
 // --- Farewells and late leaves (rule J2) ---
 
@@ -195,7 +195,7 @@ static void bid_farewell(uint64_t incarnation)
     actor->handle.ops->farewell(&actor->handle, &(struct peer){name_of("b"), incarnation});
 }
 
-START_TEST(farewell_ends_only_its_own_process)
+TEST(farewell_ends_only_its_own_process)
 {
     start_beside_process_7();
     bid_farewell(6);
@@ -207,9 +207,8 @@ START_TEST(farewell_ends_only_its_own_process)
     pass_ms(100);
     EXPECT("leave b left;");
 }
-END_TEST
 
-START_TEST(farewell_keeps_a_planned_absence)
+TEST(farewell_keeps_a_planned_absence)
 {
     start_beside_process_7();
     hear((struct message){.type = MESSAGE_VERS, .nonce = 7, .away_s = 2});
@@ -221,9 +220,8 @@ START_TEST(farewell_keeps_a_planned_absence)
     bid_farewell(7);
     EXPECT("leave b expired;");
 }
-END_TEST
 
-START_TEST(late_left_is_reported_once_and_is_no_leave)
+TEST(late_left_is_reported_once_and_is_no_leave, .loops = 2)
 {
     start_beside_process_7();
     report("b", NULL);
@@ -239,9 +237,8 @@ START_TEST(late_left_is_reported_once_and_is_no_leave)
     pass_ms(100);
     EXPECT("late b;");
 }
-END_TEST
 
-START_TEST(restart_of_the_broker_is_no_event)
+TEST(restart_of_the_broker_is_no_event)
 {
     start_beside_b();
     for (int i = 0; i < 4; i++) {
@@ -252,9 +249,8 @@ START_TEST(restart_of_the_broker_is_no_event)
     pass_ms(1000);
     EXPECT("");
 }
-END_TEST
 
-START_TEST(death_during_an_outage_is_one_leave)
+TEST(death_during_an_outage_is_one_leave)
 {
     start_beside_b();
     restart_broker();
@@ -267,7 +263,6 @@ START_TEST(death_during_an_outage_is_one_leave)
     ck_assert_ptr_nonnull(strstr(seen, "join b"));
     seen[0] = '\0';
 }
-END_TEST
 
 static void hear_heartbeat_of_b(int64_t seq)
 {
@@ -290,7 +285,7 @@ static void pass_acknowledged_ms(int ms)
     }
 }
 
-START_TEST(leader_leaves_only_after_the_questions)
+TEST(leader_leaves_only_after_the_questions)
 {
     start_beside_b();
     hear_heartbeat_of_b(1);
@@ -302,9 +297,8 @@ START_TEST(leader_leaves_only_after_the_questions)
     pass_acknowledged_ms(10000);
     EXPECT("leave b expired;");
 }
-END_TEST
 
-START_TEST(leave_after_hides_a_short_absence)
+TEST(leave_after_hides_a_short_absence)
 {
     actor_config_set_confirmed(config, false);
     ck_assert_int_eq(actor_config_set_leave_after(config, -1), ACTOR_EINVAL);
@@ -319,9 +313,8 @@ START_TEST(leave_after_hides_a_short_absence)
     pass_ms(200);
     EXPECT("leave b lost;");
 }
-END_TEST
 
-START_TEST(station_that_steps_in_is_no_member)
+TEST(station_that_steps_in_is_no_member)
 {
     start_beside_b();
     report("s", "{\"groups\":[\"default\"],\"tags\":{\"actord-station\":\"true\"}}");
@@ -329,28 +322,4 @@ START_TEST(station_that_steps_in_is_no_member)
     report("s", NULL);
     pass_ms(1000);
     EXPECT("");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("confirmed");
-    TCase *tests = tcase_create("confirmed");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, events_are_prompt_by_default);
-    tcase_add_loop_test(tests, crash_waits_only_for_the_brokers_answer, 0, 2);
-    tcase_add_test(tests, farewell_ends_only_its_own_process);
-    tcase_add_test(tests, farewell_keeps_a_planned_absence);
-    tcase_add_loop_test(tests, late_left_is_reported_once_and_is_no_leave, 0, 2);
-    tcase_add_test(tests, restart_of_the_broker_is_no_event);
-    tcase_add_test(tests, death_during_an_outage_is_one_leave);
-    tcase_add_test(tests, leader_leaves_only_after_the_questions);
-    tcase_add_test(tests, leave_after_hides_a_short_absence);
-    tcase_add_test(tests, station_that_steps_in_is_no_member);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
