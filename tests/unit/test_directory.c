@@ -3,8 +3,8 @@
 // and name servers get of it.
 #include "directory/hosts_block.h"
 #include "directory/render.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -70,7 +70,10 @@ static const char *list(void)
 
 // --- Who is there --------------------------------------------------------------------------------
 
-START_TEST(who_goes_stays_with_its_address)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("directory");
+
+TEST(who_goes_stays_with_its_address)
 {
     ck_assert(tell("b", true, "10.0.0.2"));
     ck_assert(tell("a", true, "10.0.0.1"));
@@ -80,9 +83,8 @@ START_TEST(who_goes_stays_with_its_address)
     ck_assert(tell("b", true, NULL)); // before it has announced anything
     ck_assert_str_eq(list(), "a 10.0.0.1 +, b 10.0.0.2 +");
 }
-END_TEST
 
-START_TEST(only_what_readers_see_is_a_change)
+TEST(only_what_readers_see_is_a_change)
 {
     ck_assert(tell("a", true, "10.0.0.1"));
     ck_assert(!tell("a", true, "10.0.0.1"));
@@ -92,9 +94,8 @@ START_TEST(only_what_readers_see_is_a_change)
     ck_assert(!directory_set_self(directory, "me", "{\"ip\":\"10.0.0.9\",\"version\":\"1\"}", 1));
     ck_assert(directory_set_self(directory, "me", "{}", 1));
 }
-END_TEST
 
-START_TEST(it_is_since_then_that_it_is_there_whatever_its_address)
+TEST(it_is_since_then_that_it_is_there_whatever_its_address)
 {
     tell("a", true, "10.0.0.1");
     int64_t since_ms = directory->nodes[0]->since_ms;
@@ -103,9 +104,8 @@ START_TEST(it_is_since_then_that_it_is_there_whatever_its_address)
     tell("a", false, "10.0.0.2");
     ck_assert_int_gt(directory->nodes[0]->since_ms, since_ms);
 }
-END_TEST
 
-START_TEST(one_that_has_another_name_is_the_same_by_its_identifier)
+TEST(one_that_has_another_name_is_the_same_by_its_identifier)
 {
     tell_uuid("old", "u");
     tell("old", false, NULL);
@@ -115,9 +115,8 @@ START_TEST(one_that_has_another_name_is_the_same_by_its_identifier)
     tell_uuid("twin", "u"); // both are there
     ck_assert_str_eq(list(), "new 10.0.0.1 +, twin 10.0.0.1 +");
 }
-END_TEST
 
-START_TEST(of_too_many_who_was_away_longest_makes_room)
+TEST(of_too_many_who_was_away_longest_makes_room)
 {
     char name[16];
     for (int i = 0; i < DIRECTORY_MAX; i++) {
@@ -132,9 +131,8 @@ START_TEST(of_too_many_who_was_away_longest_makes_room)
     ck_assert_ptr_null(directory_find(directory, "n0007"));
     ck_assert_ptr_nonnull(directory_find(directory, "n0003"));
 }
-END_TEST
 
-START_TEST(who_was_away_for_long_is_forgotten)
+TEST(who_was_away_for_long_is_forgotten)
 {
     tell("a", true, "10.0.0.1");
     tell("b", true, "10.0.0.2");
@@ -146,7 +144,6 @@ START_TEST(who_was_away_for_long_is_forgotten)
     ck_assert(directory_forget(directory, left_ms + DAY_MS, DAY_MS));
     ck_assert_str_eq(list(), "b 10.0.0.2 +");
 }
-END_TEST
 
 // --- Nodes without an actord ---------------------------------------------------------------------
 
@@ -155,7 +152,7 @@ static bool hear(const char *uuid, const char *ip, int64_t at_ms)
     return directory_touch_legacy(directory, uuid, ip, clock_ms++, at_ms);
 }
 
-START_TEST(a_stranger_is_listed_and_says_nothing_of_members)
+TEST(a_stranger_is_listed_and_says_nothing_of_members)
 {
     tell_uuid("a", "u");
     ck_assert(!hear("u", "6.6.6.6", 1));
@@ -169,17 +166,15 @@ START_TEST(a_stranger_is_listed_and_says_nothing_of_members)
     tell_uuid("fresh", "old"); // it has an actord now
     ck_assert_str_eq(list(), "a 10.0.0.1 +, fresh 10.0.0.1 +");
 }
-END_TEST
 
-START_TEST(a_stranger_cannot_say_where_a_member_will_be)
+TEST(a_stranger_cannot_say_where_a_member_will_be)
 {
     hear("a", "6.6.6.6", 1);
     tell("a", true, NULL); // it has announced nothing yet
     ck_assert_str_eq(list(), "a  +");
 }
-END_TEST
 
-START_TEST(a_stranger_that_is_silent_is_missed)
+TEST(a_stranger_that_is_silent_is_missed)
 {
     tell("a", true, "10.0.0.1");
     ck_assert_int_eq(directory_legacy_due_ms(directory, 50), INT64_MAX);
@@ -190,9 +185,8 @@ START_TEST(a_stranger_that_is_silent_is_missed)
     ck_assert(directory_expire_legacy(directory, clock_ms, 150, 50));
     ck_assert_str_eq(list(), "a 10.0.0.1 +, new 10.0.0.4 +, old 10.0.0.3 -");
 }
-END_TEST
 
-START_TEST(strangers_take_no_place_of_members)
+TEST(strangers_take_no_place_of_members)
 {
     char name[16];
     tell("a", true, "10.0.0.1");
@@ -208,7 +202,6 @@ START_TEST(strangers_take_no_place_of_members)
     ck_assert_ptr_null(directory_find(directory, "s0000"));
     ck_assert_uint_eq(directory->count, 1 + DIRECTORY_LEGACY_MAX);
 }
-END_TEST
 
 // --- After a restart -----------------------------------------------------------------------------
 
@@ -225,7 +218,7 @@ static bool take_over(const char *json)
     "{\"name\":\"" name "\",\"uuid\":\"" uuid "\",\"ip\":" ip ",\"addresses\":[]," \
     "\"tags\":{},\"available\":" available ",\"since\":\"2023-11-14T22:13:20.005Z\"}"
 
-START_TEST(a_restart_forgets_nobody)
+TEST(a_restart_forgets_nobody)
 {
     ck_assert(take_over(OLD("a", "a", "\"10.0.0.1\"", "true")));
     ck_assert(take_over(OLD("b", "b", "\"10.0.0.2\"", "false")));
@@ -237,7 +230,6 @@ START_TEST(a_restart_forgets_nobody)
     ck_assert_str_eq(list(), "a 10.0.0.1 +, b 10.0.0.2 -, c  -");
     ck_assert(!directory_expire_unconfirmed(directory, clock_ms));
 }
-END_TEST
 
 static bool call(const char *uuid, const char *ip)
 {
@@ -252,7 +244,7 @@ static bool has_host(const char *line)
     return has_line;
 }
 
-START_TEST(only_a_listed_caller_enters_the_hosts_file)
+TEST(only_a_listed_caller_enters_the_hosts_file)
 {
     directory_set_external(directory, NULL,
                            json_pack("{s:s, s:s, s:s}", "old", "10.0.0.3:8000", "six",
@@ -264,9 +256,8 @@ START_TEST(only_a_listed_caller_enters_the_hosts_file)
     ck_assert(!has_host("10.6.6.6"));
     ck_assert(has_host("10.0.0.3 old\n") && has_host("::1 six\n") && has_host("::2 bare\n"));
 }
-END_TEST
 
-START_TEST(a_restart_makes_no_member_of_a_caller)
+TEST(a_restart_makes_no_member_of_a_caller)
 {
     ck_assert(call("bank", "10.6.6.6"));
     char *stored = strdup(directory->nodes[0]->json);
@@ -277,9 +268,8 @@ START_TEST(a_restart_makes_no_member_of_a_caller)
     ck_assert_str_eq(list(), "bank 10.6.6.6 +");
     ck_assert(!has_host("bank"));
 }
-END_TEST
 
-START_TEST(a_caller_cannot_take_a_member_of_the_previous_run)
+TEST(a_caller_cannot_take_a_member_of_the_previous_run)
 {
     ck_assert(take_over(OLD("a", "u", "\"10.0.0.1\"", "true")));
     ck_assert(take_over(OLD("b", "b", "\"10.0.0.2\"", "true")));
@@ -287,7 +277,6 @@ START_TEST(a_caller_cannot_take_a_member_of_the_previous_run)
     ck_assert(has_host("10.0.0.1 a\n10.0.0.2 b\n"));
     ck_assert(call("b", "10.0.0.2")); // as release 0.2.0 has stored a caller
 }
-END_TEST
 
 #define BARE(name, addresses, since)                                                               \
     "{\"name\":" name ",\"uuid\":\"u\",\"addresses\":" addresses ",\"tags\":{},\"since\":\"" since \
@@ -306,14 +295,13 @@ static const char *const no_nodes[] = {
     BARE("5", "[]", "2023-11-14T22:13:20Z"),
 };
 
-START_TEST(what_is_no_node_is_not_taken_over)
+TEST(what_is_no_node_is_not_taken_over, .loops = sizeof no_nodes / sizeof *no_nodes)
 {
     ck_assert(!take_over(no_nodes[_i]));
     ck_assert_uint_eq(directory->count, 0);
 }
-END_TEST
 
-START_TEST(what_is_known_by_now_counts_more_than_what_was_written)
+TEST(what_is_known_by_now_counts_more_than_what_was_written)
 {
     tell("a", true, "10.0.0.1");
     ck_assert(!take_over(OLD("a", "a", "\"10.0.0.7\"", "false")));
@@ -322,11 +310,10 @@ START_TEST(what_is_known_by_now_counts_more_than_what_was_written)
     directory_set_self(directory, "me", "{\"uuid\":\"mine\"}", clock_ms);
     ck_assert_str_eq(list(), "a 10.0.0.1 +");
 }
-END_TEST
 
 // --- For readers ---------------------------------------------------------------------------------
 
-START_TEST(the_sheet_has_all_of_them)
+TEST(the_sheet_has_all_of_them)
 {
     tell_uuid("a\"", "u");
     directory_set_link(directory, true);
@@ -345,9 +332,8 @@ START_TEST(the_sheet_has_all_of_them)
     json_decref(sheet);
     free(text);
 }
-END_TEST
 
-START_TEST(two_sheets_are_equal_but_for_the_time)
+TEST(two_sheets_are_equal_but_for_the_time)
 {
     char *first = render_peers(directory, "g \"written\": \"", 5);
     char *later = render_peers(directory, "g \"written\": \"", 7);
@@ -362,7 +348,6 @@ START_TEST(two_sheets_are_equal_but_for_the_time)
     free(first);
     free(later);
 }
-END_TEST
 
 // Names and addresses come from strangers.
 static const struct {
@@ -396,7 +381,7 @@ static const struct {
     {"a", NULL, false},
 };
 
-START_TEST(a_name_server_gets_hosts_alone)
+TEST(a_name_server_gets_hosts_alone, .loops = sizeof hosts / sizeof *hosts)
 {
     char line[128] = "10.0.0.9 me\n";
     size_t used = strlen(line);
@@ -412,7 +397,6 @@ START_TEST(a_name_server_gets_hosts_alone)
     ck_assert_str_eq(text, "10.0.0.9 me\n");
     free(text);
 }
-END_TEST
 
 #define BEGIN "# BEGIN actord group g\n"
 #define END "# END actord group g\n"
@@ -434,7 +418,7 @@ static const struct {
     {OTHER_BLOCK, OTHER_BLOCK BLOCK},
 };
 
-START_TEST(a_hosts_file_keeps_foreign_lines)
+TEST(a_hosts_file_keeps_foreign_lines, .loops = sizeof hosts_files / sizeof *hosts_files)
 {
     static const char update[] = BLOCK "a\nb\n";
     char *once = hosts_block_apply(hosts_files[_i].before, update);
@@ -443,40 +427,4 @@ START_TEST(a_hosts_file_keeps_foreign_lines)
     ck_assert_str_eq(twice, once);
     free(once);
     free(twice);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("directory");
-    TCase *tests = tcase_create("directory");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, who_goes_stays_with_its_address);
-    tcase_add_test(tests, only_what_readers_see_is_a_change);
-    tcase_add_test(tests, it_is_since_then_that_it_is_there_whatever_its_address);
-    tcase_add_test(tests, one_that_has_another_name_is_the_same_by_its_identifier);
-    tcase_add_test(tests, of_too_many_who_was_away_longest_makes_room);
-    tcase_add_test(tests, who_was_away_for_long_is_forgotten);
-    tcase_add_test(tests, a_stranger_is_listed_and_says_nothing_of_members);
-    tcase_add_test(tests, a_stranger_cannot_say_where_a_member_will_be);
-    tcase_add_test(tests, a_stranger_that_is_silent_is_missed);
-    tcase_add_test(tests, strangers_take_no_place_of_members);
-    tcase_add_test(tests, a_restart_forgets_nobody);
-    tcase_add_test(tests, only_a_listed_caller_enters_the_hosts_file);
-    tcase_add_test(tests, a_restart_makes_no_member_of_a_caller);
-    tcase_add_test(tests, a_caller_cannot_take_a_member_of_the_previous_run);
-    tcase_add_loop_test(tests, what_is_no_node_is_not_taken_over, 0,
-                        sizeof no_nodes / sizeof *no_nodes);
-    tcase_add_test(tests, what_is_known_by_now_counts_more_than_what_was_written);
-    tcase_add_test(tests, the_sheet_has_all_of_them);
-    tcase_add_test(tests, two_sheets_are_equal_but_for_the_time);
-    tcase_add_loop_test(tests, a_hosts_file_keeps_foreign_lines, 0,
-                        sizeof hosts_files / sizeof *hosts_files);
-    tcase_add_loop_test(tests, a_name_server_gets_hosts_alone, 0, sizeof hosts / sizeof *hosts);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Tests what nodes of a strict group say of themselves: as text and back, what is no hello, and
 // which neighbour is forgotten when there are too many.
+#include "harness/test.h"
 #include "strict/cluster/discovery.h"
 #include "strict/cluster/peer_record.h"
 
-#include <check.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 static const struct hello full = {
@@ -31,7 +30,9 @@ static bool is_same(const struct hello *a, const struct hello *b)
            memcmp(a->endpoints, b->endpoints, sizeof a->endpoints) == 0;
 }
 
-START_TEST(a_hello_is_read_as_it_was_written)
+CASE("hello");
+
+TEST(a_hello_is_read_as_it_was_written)
 {
     const struct hello small = {.id = 1};
     const struct hello *const hellos[] = {&full, &small};
@@ -43,10 +44,9 @@ START_TEST(a_hello_is_read_as_it_was_written)
         ck_assert(is_same(&heard, hellos[i]));
     }
 }
-END_TEST
 
 // A place that has no room is left out, and never cut short.
-START_TEST(a_text_that_is_full_has_fewer_places)
+TEST(a_text_that_is_full_has_fewer_places)
 {
     char text[HELLO_MAX];
     size_t len = discovery_write_hello(&full, text, sizeof text);
@@ -60,7 +60,6 @@ START_TEST(a_text_that_is_full_has_fewer_places)
         }
     }
 }
-END_TEST
 
 static const char *const no_hellos[] = {
     "",
@@ -76,14 +75,13 @@ static const char *const no_hellos[] = {
     "strict 1 1 0 a 0 -",
 };
 
-START_TEST(something_else_is_refused)
+TEST(something_else_is_refused, .loops = sizeof no_hellos / sizeof no_hellos[0])
 {
     struct hello hello;
     ck_assert(!discovery_parse_hello(&hello, no_hellos[_i], strlen(no_hellos[_i])));
 }
-END_TEST
 
-START_TEST(a_text_that_is_too_long_is_refused)
+TEST(a_text_that_is_too_long_is_refused)
 {
     char text[HELLO_MAX + 1];
     struct hello hello;
@@ -93,10 +91,9 @@ START_TEST(a_text_that_is_too_long_is_refused)
     ck_assert(discovery_parse_hello(&hello, text, HELLO_MAX));
     ck_assert(!discovery_parse_hello(&hello, text, HELLO_MAX + 1));
 }
-END_TEST
 
 // The one that is connected stays, though it was silent for longest.
-START_TEST(a_full_table_forgets_who_was_silent_for_longest)
+TEST(a_full_table_forgets_who_was_silent_for_longest)
 {
     struct neighbours all = {0};
     for (uint64_t id = 1; id <= NEIGHBOURS_MAX; id++) {
@@ -113,9 +110,8 @@ START_TEST(a_full_table_forgets_who_was_silent_for_longest)
     ck_assert_ptr_nonnull(discovery_find(&all, 3));
     discovery_free(&all);
 }
-END_TEST
 
-START_TEST(a_record_is_read_only_if_it_is_whole)
+TEST(a_record_is_read_only_if_it_is_whole)
 {
     char bytes[PEER_RECORD_MAX];
     struct peer_record record;
@@ -128,24 +124,4 @@ START_TEST(a_record_is_read_only_if_it_is_whole)
     }
     ck_assert_str_eq(record.name, "node one");
     ck_assert(is_same(&record.hello, &full));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("hello");
-    TCase *tests = tcase_create("hello");
-    tcase_add_test(tests, a_hello_is_read_as_it_was_written);
-    tcase_add_test(tests, a_text_that_is_full_has_fewer_places);
-    tcase_add_loop_test(tests, something_else_is_refused, 0,
-                        sizeof no_hellos / sizeof no_hellos[0]);
-    tcase_add_test(tests, a_text_that_is_too_long_is_refused);
-    tcase_add_test(tests, a_full_table_forgets_who_was_silent_for_longest);
-    tcase_add_test(tests, a_record_is_read_only_if_it_is_whole);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

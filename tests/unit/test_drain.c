@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The drain step (S4): a new view is usable when those who had a share of the one before have said
 // that they have stopped, or have had their time.
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define COUNT(list) (sizeof(list) / sizeof *(list))
@@ -59,25 +58,26 @@ static const double waiting_since = 22, settle = 16.92, drain = 30;
 
 // --- What is waited for --------------------------------------------------------------------------
 
-START_TEST(s4_a_new_view_tells_who_is_waited_for)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("S4: drain");
+
+TEST(s4_a_new_view_tells_who_is_waited_for)
 {
     holding();
     at(s, 22);
     hear_vers(s, "c", 5);
     expect_line(s, "> view 8 by m: a m c waits 0 1 1 1");
 }
-END_TEST
 
-START_TEST(s4_without_it_nobody_is)
+TEST(s4_without_it_nobody_is)
 {
     script_config(s)->drain_ns = 0;
     waiting();
     at(s, waiting_since + settle + 0.1);
     expect_line(s, "> view 8 by m settled: a m c");
 }
-END_TEST
 
-START_TEST(s4_the_first_view_of_all_waits_for_nobody)
+TEST(s4_the_first_view_of_all_waits_for_nobody)
 {
     at(s, 1);
     link_up(s);
@@ -86,7 +86,6 @@ START_TEST(s4_the_first_view_of_all_waits_for_nobody)
     ck_assert_msg(has_line(text, "> view 1 by m: m") && has_line(text, "> view 1 by m settled: m"),
                   "%s", text);
 }
-END_TEST
 
 static void a_says_so(void)
 {
@@ -105,7 +104,7 @@ static void m_says_so(void)
 
 static void (*const words[])(void) = {a_says_so, c_says_so, m_says_so};
 
-START_TEST(s4_when_all_have_said_so_it_settles_as_soon_as_without)
+TEST(s4_when_all_have_said_so_it_settles_as_soon_as_without)
 {
     waiting();
     for (size_t i = 0; i < COUNT(words); i++) {
@@ -116,9 +115,8 @@ START_TEST(s4_when_all_have_said_so_it_settles_as_soon_as_without)
     at(s, waiting_since + settle + 0.1);
     expect_line(s, "> view 8 by m settled: a m c");
 }
-END_TEST
 
-START_TEST(s4_a_silent_one_costs_all_of_it_and_no_more)
+TEST(s4_a_silent_one_costs_all_of_it_and_no_more, .loops = COUNT(words))
 {
     waiting();
     for (size_t i = 0; i < COUNT(words); i++) {
@@ -131,9 +129,8 @@ START_TEST(s4_a_silent_one_costs_all_of_it_and_no_more)
     at(s, waiting_since + settle + drain + 0.1);
     expect_line(s, "> view 8 by m settled: a m c");
 }
-END_TEST
 
-START_TEST(s4_the_last_word_settles_it)
+TEST(s4_the_last_word_settles_it)
 {
     waiting();
     drained(s);
@@ -143,9 +140,8 @@ START_TEST(s4_the_last_word_settles_it)
     c_says_so();
     expect_line(s, "> view 8 by m settled: a m c");
 }
-END_TEST
 
-START_TEST(s4_a_word_about_an_earlier_view_is_none)
+TEST(s4_a_word_about_an_earlier_view_is_none)
 {
     waiting();
     drained(s);
@@ -154,9 +150,8 @@ START_TEST(s4_a_word_about_an_earlier_view_is_none)
     at(s, waiting_since + settle + 0.1);
     ck_assert(!happened("settled"));
 }
-END_TEST
 
-START_TEST(s4_nor_is_that_of_a_stranger)
+TEST(s4_nor_is_that_of_a_stranger)
 {
     waiting();
     drained(s);
@@ -166,11 +161,10 @@ START_TEST(s4_nor_is_that_of_a_stranger)
     at(s, waiting_since + settle + 0.1);
     ck_assert(!happened("settled"));
 }
-END_TEST
 
 // --- Those who are not there any longer ----------------------------------------------------------
 
-START_TEST(s4_who_has_died_costs_all_of_it)
+TEST(s4_who_has_died_costs_all_of_it)
 {
     holding();
     at(s, 22);
@@ -182,9 +176,8 @@ START_TEST(s4_who_has_died_costs_all_of_it)
     at(s, waiting_since + settle + drain + 0.1);
     expect_line(s, "> view 8 by m settled: m");
 }
-END_TEST
 
-START_TEST(s4_who_says_good_bye_has_stopped)
+TEST(s4_who_says_good_bye_has_stopped)
 {
     holding();
     at(s, 22);
@@ -193,11 +186,10 @@ START_TEST(s4_who_says_good_bye_has_stopped)
     at(s, waiting_since + settle + 0.1);
     expect_line(s, "> view 8 by m settled: m");
 }
-END_TEST
 
 // Node a is back before anybody has told of another view. A node that comes back so has its share
 // of the present view again.
-START_TEST(s4_a_good_bye_is_no_word_for_what_comes_after_it)
+TEST(s4_a_good_bye_is_no_word_for_what_comes_after_it)
 {
     holding();
     at(s, 21.1);
@@ -210,9 +202,8 @@ START_TEST(s4_a_good_bye_is_no_word_for_what_comes_after_it)
     at(s, 63); // a has not been heard for too long
     expect_line(s, "> view 9 by m: m c waits 1 1 1");
 }
-END_TEST
 
-START_TEST(s4_so_has_one_that_had_said_so_and_then_died)
+TEST(s4_so_has_one_that_had_said_so_and_then_died)
 {
     waiting();
     a_says_so();
@@ -223,9 +214,8 @@ START_TEST(s4_so_has_one_that_had_said_so_and_then_died)
     at(s, 24 + settle + 0.1);
     expect_line(s, "> view 9 by m settled: m c");
 }
-END_TEST
 
-START_TEST(s4_one_that_came_and_died_before_the_view_was_settled_had_no_share)
+TEST(s4_one_that_came_and_died_before_the_view_was_settled_had_no_share)
 {
     waiting();
     at(s, 24);
@@ -235,14 +225,13 @@ START_TEST(s4_one_that_came_and_died_before_the_view_was_settled_had_no_share)
     at(s, 24 + settle + 0.1);
     expect_line(s, "> view 9 by m settled: a m");
 }
-END_TEST
 
 static void hear_waits(int64_t view, const char *members, const uint32_t *waits)
 {
     hear_view_of(s, view, "a", false, members, &(struct members){.waits = waits});
 }
 
-START_TEST(s4_a_newcomer_learns_from_the_view_that_somebody_is_missing)
+TEST(s4_a_newcomer_learns_from_the_view_that_somebody_is_missing)
 {
     at(s, 1);
     link_up(s);
@@ -257,9 +246,8 @@ START_TEST(s4_a_newcomer_learns_from_the_view_that_somebody_is_missing)
     at(s, 1 + settle + drain + 0.1);
     expect_line(s, "> view 7 by a settled: a m");
 }
-END_TEST
 
-START_TEST(s4_a_member_that_is_away_is_not_asked_but_for_its_share)
+TEST(s4_a_member_that_is_away_is_not_asked_but_for_its_share)
 {
     waiting();
     drained(s);
@@ -273,7 +261,6 @@ START_TEST(s4_a_member_that_is_away_is_not_asked_but_for_its_share)
     at(s, 23.5 + settle + 0.1);
     expect_line(s, "> view 9 by m settled: a m c d away 281 0 0 0");
 }
-END_TEST
 
 // --- To say so -----------------------------------------------------------------------------------
 
@@ -291,7 +278,7 @@ static void settled(void)
     forget(s);
 }
 
-START_TEST(s4_the_program_says_so_after_it_has_settled)
+TEST(s4_the_program_says_so_after_it_has_settled)
 {
     settled();
     hear_vers(s, "c", 5);
@@ -302,9 +289,8 @@ START_TEST(s4_the_program_says_so_after_it_has_settled)
     drained(s);
     expect(s, "");
 }
-END_TEST
 
-START_TEST(s4_with_an_index_it_has_something_to_do)
+TEST(s4_with_an_index_it_has_something_to_do)
 {
     settled();
     drained(s);
@@ -313,9 +299,8 @@ START_TEST(s4_with_an_index_it_has_something_to_do)
     at(s, 23);
     ck_assert(!happened("> drained"));
 }
-END_TEST
 
-START_TEST(s4_whoever_never_had_one_says_so_when_it_is_asked)
+TEST(s4_whoever_never_had_one_says_so_when_it_is_asked)
 {
     join(s, "ab", hear_ping, 0, "a b");
     drained(s);
@@ -327,9 +312,8 @@ START_TEST(s4_whoever_never_had_one_says_so_when_it_is_asked)
     at(s, 8.6);
     expect_line(s, "> drained 7");
 }
-END_TEST
 
-START_TEST(s4_and_who_waits_for_nobody_itself_says_so_too)
+TEST(s4_and_who_waits_for_nobody_itself_says_so_too)
 {
     script_config(s)->drain_ns = 0;
     settled();
@@ -337,9 +321,8 @@ START_TEST(s4_and_who_waits_for_nobody_itself_says_so_too)
     at(s, 20.6);
     expect_line(s, "> drained 7");
 }
-END_TEST
 
-START_TEST(s4_when_it_is_asked_again_it_says_so_again_once_in_two_gap)
+TEST(s4_when_it_is_asked_again_it_says_so_again_once_in_two_gap)
 {
     settled();
     hear_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
@@ -354,9 +337,8 @@ START_TEST(s4_when_it_is_asked_again_it_says_so_again_once_in_two_gap)
     at(s, 23);
     ck_assert(!happened("> drained"));
 }
-END_TEST
 
-START_TEST(s4_asked_or_not_without_a_link_nothing_is_said)
+TEST(s4_asked_or_not_without_a_link_nothing_is_said)
 {
     settled();
     link_down(s);
@@ -365,9 +347,8 @@ START_TEST(s4_asked_or_not_without_a_link_nothing_is_said)
     at(s, 24);
     expect(s, "");
 }
-END_TEST
 
-START_TEST(s4_who_is_disabled_answers_as_well)
+TEST(s4_who_is_disabled_answers_as_well)
 {
     settled();
     enable(s, false);
@@ -375,7 +356,6 @@ START_TEST(s4_who_is_disabled_answers_as_well)
     drained(s);
     expect_line(s, "> drained 7");
 }
-END_TEST
 
 // --- The same view again -------------------------------------------------------------------------
 
@@ -385,26 +365,24 @@ static void doubt(void)
     here(s, "a", 5);
 }
 
-START_TEST(s4_a_view_that_settles_again_waits_for_nobody)
+TEST(s4_a_view_that_settles_again_waits_for_nobody)
 {
     holding();
     doubt();
     at(s, 21 + settle + 0.1);
     expect_line(s, "> view 7 by a settled: a m");
 }
-END_TEST
 
-START_TEST(s4_that_it_was_settled_is_told)
+TEST(s4_that_it_was_settled_is_told)
 {
     holding();
     doubt();
     at(s, 23);
     expect_line(s, "> view 7 by a: a m shared");
 }
-END_TEST
 
 // Some have had shares in that one.
-START_TEST(s4_unless_a_lower_one_is_heard)
+TEST(s4_unless_a_lower_one_is_heard)
 {
     holding();
     hear_view(s, 5, "a", true, "a");
@@ -415,10 +393,9 @@ START_TEST(s4_unless_a_lower_one_is_heard)
     at(s, 21 + settle + drain + 0.1);
     expect_line(s, "> view 7 by a settled: a m");
 }
-END_TEST
 
 // a, which knows of another view, says that one is settled.
-START_TEST(s4_who_works_by_another_view_takes_no_index_before_it_has_stopped_or_had_its_time)
+TEST(s4_who_works_by_another_view_takes_no_index_before_it_has_stopped_or_had_its_time, .loops = 2)
 {
     settled();
     hear_view(s, 8, "a", false, "m a b");
@@ -435,11 +412,10 @@ START_TEST(s4_who_works_by_another_view_takes_no_index_before_it_has_stopped_or_
     hear_view(s, 8, "a", true, "m a b");
     expect_line(s, "settled 1/3 8 by a: m a b");
 }
-END_TEST
 
 // The newcomer m hears of view 7 after that was settled. x, a member of that view, has died. m
 // leads now, and makes the next view.
-START_TEST(s4_so_a_newcomer_waits_for_those_in_it)
+TEST(s4_so_a_newcomer_waits_for_those_in_it)
 {
     at(s, 1);
     link_up(s);
@@ -449,58 +425,4 @@ START_TEST(s4_so_a_newcomer_waits_for_those_in_it)
     hear_drained(s, "a", 7);
     at(s, 7);
     expect_line(s, "> view 8 by m: a m waits 1 0 0");
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static Suite *drain_suite(void)
-{
-    Suite *suite = suite_create("drain");
-    TCase *tests = add_case(suite, "S4: drain");
-    tcase_add_test(tests, s4_a_new_view_tells_who_is_waited_for);
-    tcase_add_test(tests, s4_without_it_nobody_is);
-    tcase_add_test(tests, s4_the_first_view_of_all_waits_for_nobody);
-    tcase_add_test(tests, s4_when_all_have_said_so_it_settles_as_soon_as_without);
-    tcase_add_loop_test(tests, s4_a_silent_one_costs_all_of_it_and_no_more, 0, COUNT(words));
-    tcase_add_test(tests, s4_the_last_word_settles_it);
-    tcase_add_test(tests, s4_a_word_about_an_earlier_view_is_none);
-    tcase_add_test(tests, s4_nor_is_that_of_a_stranger);
-    tcase_add_test(tests, s4_who_has_died_costs_all_of_it);
-    tcase_add_test(tests, s4_who_says_good_bye_has_stopped);
-    tcase_add_test(tests, s4_a_good_bye_is_no_word_for_what_comes_after_it);
-    tcase_add_test(tests, s4_so_has_one_that_had_said_so_and_then_died);
-    tcase_add_test(tests, s4_one_that_came_and_died_before_the_view_was_settled_had_no_share);
-    tcase_add_test(tests, s4_a_newcomer_learns_from_the_view_that_somebody_is_missing);
-    tcase_add_test(tests, s4_a_member_that_is_away_is_not_asked_but_for_its_share);
-    tcase_add_test(tests, s4_the_program_says_so_after_it_has_settled);
-    tcase_add_test(tests, s4_with_an_index_it_has_something_to_do);
-    tcase_add_test(tests, s4_whoever_never_had_one_says_so_when_it_is_asked);
-    tcase_add_test(tests, s4_and_who_waits_for_nobody_itself_says_so_too);
-    tcase_add_test(tests, s4_when_it_is_asked_again_it_says_so_again_once_in_two_gap);
-    tcase_add_test(tests, s4_asked_or_not_without_a_link_nothing_is_said);
-    tcase_add_test(tests, s4_who_is_disabled_answers_as_well);
-    tcase_add_test(tests, s4_a_view_that_settles_again_waits_for_nobody);
-    tcase_add_test(tests, s4_that_it_was_settled_is_told);
-    tcase_add_test(tests, s4_unless_a_lower_one_is_heard);
-    tcase_add_loop_test(
-        tests, s4_who_works_by_another_view_takes_no_index_before_it_has_stopped_or_had_its_time, 0,
-        2);
-    tcase_add_test(tests, s4_so_a_newcomer_waits_for_those_in_it);
-    return suite;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(drain_suite());
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

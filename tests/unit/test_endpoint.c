@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
 // Endpoints and URL parts: accepted and rejected forms, and listening sockets.
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +8,9 @@
 
 #include "base/format/url.h"
 #include "base/os/endpoint.h"
+#include "harness/test.h"
+
+CASE("endpoint");
 
 static const struct {
     const char *text, *formatted;
@@ -38,7 +40,7 @@ static const char *const bad[] = {
     "192.0.2.1:000001",
 };
 
-START_TEST(an_endpoint_is_parsed_and_formatted)
+TEST(an_endpoint_is_parsed_and_formatted, .loops = sizeof good / sizeof *good)
 {
     struct endpoint endpoint;
     char text[ENDPOINT_TEXT_MAX];
@@ -47,16 +49,14 @@ START_TEST(an_endpoint_is_parsed_and_formatted)
     ck_assert_str_eq(text, good[_i].formatted);
     ck_assert(endpoint_is_local(&endpoint.any) == good[_i].is_local);
 }
-END_TEST
 
-START_TEST(a_malformed_endpoint_is_rejected)
+TEST(a_malformed_endpoint_is_rejected, .loops = sizeof bad / sizeof *bad)
 {
     struct endpoint endpoint;
     ck_assert(!endpoint_parse(&endpoint, bad[_i]));
 }
-END_TEST
 
-START_TEST(an_authority_is_split_and_decoded)
+TEST(an_authority_is_split_and_decoded)
 {
     const char *text = "me:p@%3a@[::1]:80";
     char part[4];
@@ -72,9 +72,8 @@ START_TEST(an_authority_is_split_and_decoded)
     ck_assert_ptr_null(url_split_authority("[::1", 4).host.at);
     ck_assert_int_eq(url_split_authority("h:0", 3).port, -1);
 }
-END_TEST
 
-START_TEST(listening_stores_the_bound_port)
+TEST(listening_stores_the_bound_port)
 {
     struct endpoint endpoint;
     ck_assert(endpoint_parse(&endpoint, "127.0.0.1:0"));
@@ -84,9 +83,8 @@ START_TEST(listening_stores_the_bound_port)
     ck_assert_int_eq(endpoint_probe(&endpoint), 0);
     close(fd);
 }
-END_TEST
 
-START_TEST(only_a_stale_socket_is_unlinked)
+TEST(only_a_stale_socket_is_unlinked)
 {
     char directory[] = "/tmp/test_endpoint.XXXXXX", path[64];
     struct endpoint endpoint;
@@ -101,22 +99,4 @@ START_TEST(only_a_stale_socket_is_unlinked)
     ck_assert(endpoint_unlink_stale(&endpoint));
     ck_assert_int_eq(rmdir(directory), 0);
     ck_assert_int_eq(endpoint_probe(&endpoint), ENOENT);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("endpoint");
-    TCase *tests = tcase_create("endpoint");
-    tcase_add_loop_test(tests, an_endpoint_is_parsed_and_formatted, 0, sizeof good / sizeof *good);
-    tcase_add_loop_test(tests, a_malformed_endpoint_is_rejected, 0, sizeof bad / sizeof *bad);
-    tcase_add_test(tests, an_authority_is_split_and_decoded);
-    tcase_add_test(tests, listening_stores_the_bound_port);
-    tcase_add_test(tests, only_a_stale_socket_is_unlinked);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
