@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: MIT
 // The engine's door: what each event says, the one deadline, waking late (J4), what is known and
 // forgotten (H4), and that no sequence of inputs breaks what the door promises (I5, I7).
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
 
 static struct script *s;
 
@@ -130,7 +132,11 @@ static void lead(void)
 
 // --- What events say ---------------------------------------------------------------------------
 
-START_TEST(the_first_step_reports_the_parameters)
+// The timeout allows for sanitizers and valgrind.
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
+CASE("What events say");
+
+TEST(the_first_step_reports_the_parameters)
 {
     step_at(1, INPUT_TIMER);
     ck_assert_uint_eq(bare.effects.count, 1);
@@ -139,9 +145,8 @@ START_TEST(the_first_step_reports_the_parameters)
     step_at(1, INPUT_TIMER);
     ck_assert_uint_eq(bare.effects.count, 0);
 }
-END_TEST
 
-START_TEST(a_tag_says_slot_end_and_value)
+TEST(a_tag_says_slot_end_and_value)
 {
     lead();
     const struct event *tag = event_of(EVENT_TAG);
@@ -149,9 +154,8 @@ START_TEST(a_tag_says_slot_end_and_value)
     ck_assert_int_eq(tag->until_ns, INT64_C(14665000000));
     ck_assert_mem_eq(tag->value.cbor, "\x07", tag->value.len);
 }
-END_TEST
 
-START_TEST(a_tag_has_the_value_of_its_beacon)
+TEST(a_tag_has_the_value_of_its_beacon)
 {
     step_at(1, INPUT_LINK_UP);
     run_until(5);
@@ -159,9 +163,8 @@ START_TEST(a_tag_has_the_value_of_its_beacon)
     step_at(6.25, INPUT_TIMER);
     ck_assert_mem_eq(event_of(EVENT_TAG)->value.cbor, "\x07", 1);
 }
-END_TEST
 
-START_TEST(an_untag_says_the_slot_of_its_tag)
+TEST(an_untag_says_the_slot_of_its_tag)
 {
     lead();
     run_until(14.58); // renewed
@@ -169,18 +172,16 @@ START_TEST(an_untag_says_the_slot_of_its_tag)
     ck_assert_uint_eq(event_of(EVENT_UNTAG)->slot, 2);
     ck_assert_int_eq(event_of(EVENT_UNTAG)->reason, UNTAG_DISABLED);
 }
-END_TEST
 
-START_TEST(a_detag_says_the_slot_of_its_tag)
+TEST(a_detag_says_the_slot_of_its_tag)
 {
     lead();
     hear_at(8, beacon());
     ck_assert_uint_eq(event_of(EVENT_DETAG)->slot, 1);
     ck_name(event_of(EVENT_DETAG)->who, "a");
 }
-END_TEST
 
-START_TEST(a_ping_says_who_leads_with_what)
+TEST(a_ping_says_who_leads_with_what)
 {
     step_at(1, INPUT_LINK_UP);
     hear_at(2, beacon());
@@ -188,14 +189,13 @@ START_TEST(a_ping_says_who_leads_with_what)
     ck_name(event_of(EVENT_PING)->who, "a");
     ck_assert_mem_eq(event_of(EVENT_PING)->value.cbor, "\x09", 1);
 }
-END_TEST
 
 static const struct {
     int nodes;
     bool full;
 } sizes[] = {{1, true}, {2, true}, {3, false}, {-1, false}};
 
-START_TEST(a_slot_says_slot_leader_ring_and_how_many_are_known)
+TEST(a_slot_says_slot_leader_ring_and_how_many_are_known, .loops = COUNT(sizes))
 {
     bare.config.params.nodes = sizes[_i].nodes;
     bare.engine = engine_init(bare.memory, &bare.config);
@@ -210,9 +210,8 @@ START_TEST(a_slot_says_slot_leader_ring_and_how_many_are_known)
     ck_assert_int_eq(slot->full, sizes[_i].full);
     ck_assert_uint_eq(slot->members, 3); // with m
 }
-END_TEST
 
-START_TEST(a_copy_of_a_beacon_is_reported_once)
+TEST(a_copy_of_a_beacon_is_reported_once)
 {
     at(s, 1);
     link_up(s);
@@ -225,9 +224,8 @@ START_TEST(a_copy_of_a_beacon_is_reported_once)
     expect(s, "3.500 ping a\n"
               "3.500 slot a: a b\n");
 }
-END_TEST
 
-START_TEST(good_nodes_are_reported_when_they_change_while_there_is_no_value)
+TEST(good_nodes_are_reported_when_they_change_while_there_is_no_value)
 {
     script_value(s, -1);
     at(s, 1);
@@ -251,9 +249,8 @@ START_TEST(good_nodes_are_reported_when_they_change_while_there_is_no_value)
     expect(s, "31.500 ping a\n"
               "31.500 slot a: a b\n");
 }
-END_TEST
 
-START_TEST(good_nodes_are_those_that_are_known_to_be_ready)
+TEST(good_nodes_are_those_that_are_known_to_be_ready)
 {
     script_value(s, -1);
     at(s, 1);
@@ -269,11 +266,12 @@ START_TEST(good_nodes_are_those_that_are_known_to_be_ready)
     expect(s, "17.500 ping a\n"
               "17.500 slot a: a b\n");
 }
-END_TEST
 
 // --- The deadline ------------------------------------------------------------------------------
 
-START_TEST(nothing_is_due_without_a_link)
+CASE("The deadline");
+
+TEST(nothing_is_due_without_a_link)
 {
     step_at(1, INPUT_TIMER);
     ck_assert_int_eq(engine_deadline_ns(bare.engine), NEVER);
@@ -281,9 +279,8 @@ START_TEST(nothing_is_due_without_a_link)
     step_at(7, INPUT_LINK_DOWN);
     ck_assert_int_eq(engine_deadline_ns(bare.engine), NEVER);
 }
-END_TEST
 
-START_TEST(nothing_is_due_after_stop)
+TEST(nothing_is_due_after_stop)
 {
     lead();
     step_at(7, INPUT_STOP);
@@ -293,9 +290,8 @@ START_TEST(nothing_is_due_after_stop)
     ck_assert_uint_eq(bare.effects.count, 0);
     ck_assert_int_eq(engine_deadline_ns(bare.engine), NEVER);
 }
-END_TEST
 
-START_TEST(nothing_is_due_for_a_disabled_node_but_to_report_another_turn)
+TEST(nothing_is_due_for_a_disabled_node_but_to_report_another_turn)
 {
     bare.config.enabled = false;
     bare.engine = engine_init(bare.memory, &bare.config);
@@ -306,9 +302,8 @@ START_TEST(nothing_is_due_for_a_disabled_node_but_to_report_another_turn)
     step_at(3.5, INPUT_TIMER);
     ck_assert_int_eq(engine_deadline_ns(bare.engine), NEVER);
 }
-END_TEST
 
-START_TEST(the_deadline_is_the_next_thing_due)
+TEST(the_deadline_is_the_next_thing_due)
 {
     step_at(1, INPUT_LINK_UP);
     ck_deadline(2.5); // asks
@@ -334,18 +329,16 @@ START_TEST(the_deadline_is_the_next_thing_due)
     step_at(31.325, INPUT_TIMER);
     ck_deadline(35.46); // it speaks again
 }
-END_TEST
 
-START_TEST(a_timer_that_is_early_does_nothing)
+TEST(a_timer_that_is_early_does_nothing)
 {
     step_at(1, INPUT_LINK_UP);
     step_at(2.4, INPUT_TIMER);
     ck_assert_uint_eq(bare.effects.count, 0);
     ck_deadline(2.5);
 }
-END_TEST
 
-START_TEST(tagged_until_is_the_end_of_the_tag_or_of_the_lease)
+TEST(tagged_until_is_the_end_of_the_tag_or_of_the_lease)
 {
     bare.config.lease_ns = 8 * NS_PER_S;
     bare.engine = engine_init(bare.memory, &bare.config);
@@ -363,24 +356,23 @@ START_TEST(tagged_until_is_the_end_of_the_tag_or_of_the_lease)
     step_at(8, INPUT_DISABLE);
     ck_assert_int_eq(engine_tagged_until_ns(bare.engine), 0);
 }
-END_TEST
 
-START_TEST(nobody_is_tagged_while_pending)
+TEST(nobody_is_tagged_while_pending)
 {
     step_at(1, INPUT_LINK_UP);
     run_until(5);
     ck_assert_int_eq(engine_tagged_until_ns(bare.engine), 0);
 }
-END_TEST
 
-START_TEST(a_full_table_is_aligned_and_fits_its_memory)
+TEST(a_full_table_is_aligned_and_fits_its_memory)
 {
     ck_assert_uint_eq(engine_bytes(ENGINE_NODES_MIN) % sizeof(void *), 0);
     ck_assert_uint_gt(engine_bytes(ENGINE_NODES_MAX), engine_bytes(ENGINE_NODES_MIN));
 }
-END_TEST
 
 // --- J4: waking late ---------------------------------------------------------------------------
+
+CASE("J4: waking late");
 
 static void listening(void)
 {
@@ -398,7 +390,7 @@ static void on_ring(const char *ring)
     hear_ping(s, 0, ring);
 }
 
-START_TEST(j4_listens_for_one_gap_after_waking)
+TEST(j4_listens_for_one_gap_after_waking)
 {
     listening();
     forget(s);
@@ -410,9 +402,8 @@ START_TEST(j4_listens_for_one_gap_after_waking)
               "12.500   J1\n"
               "12.500 > ping m\n");
 }
-END_TEST
 
-START_TEST(j4_says_nothing_for_one_gap)
+TEST(j4_says_nothing_for_one_gap)
 {
     struct params old = params_default;
     script_config(s)->params.version = 1;
@@ -429,9 +420,8 @@ START_TEST(j4_says_nothing_for_one_gap)
     expect(s, "40.000   F1: b\n"
               "40.000   V1: y\n");
 }
-END_TEST
 
-START_TEST(j4_speaks_after_that_gap_when_nobody_did)
+TEST(j4_speaks_after_that_gap_when_nobody_did)
 {
     on_ring("a m b");
     sleep_until(s, 40);
@@ -441,7 +431,6 @@ START_TEST(j4_speaks_after_that_gap_when_nobody_did)
     expect(s, "41.500 > vers\n" // M1
               "41.500 > ping m a\n");
 }
-END_TEST
 
 // More than twice the longest slot.
 static const struct {
@@ -449,7 +438,7 @@ static const struct {
     bool says_vers;
 } wakings[] = {{3.5 + 27.4, false}, {3.5 + 27.6, true}};
 
-START_TEST(m1_who_slept_for_long_says_who_it_is)
+TEST(m1_who_slept_for_long_says_who_it_is, .loops = COUNT(wakings))
 {
     on_ring("a b m"); // the next timer is at 3.5
     forget(s);
@@ -458,9 +447,8 @@ START_TEST(m1_who_slept_for_long_says_who_it_is)
     at(s, wakings[_i].at + 5);
     ck_assert_int_eq(has_line(transcript(s), "> vers"), wakings[_i].says_vers);
 }
-END_TEST
 
-START_TEST(j4_drops_answers_that_waited)
+TEST(j4_drops_answers_that_waited)
 {
     struct params old = params_default;
     script_config(s)->params.version = 1;
@@ -474,7 +462,6 @@ START_TEST(j4_drops_answers_that_waited)
     at(s, 10);
     expect(s, "6.000   J4\n");
 }
-END_TEST
 
 static const struct {
     double wakes; // to speak at 10.5
@@ -486,7 +473,7 @@ static const struct {
     {11.26, "11.260   J4\n12.760 > ping m a b\n"}, // later than gap/2: a gap
 };
 
-START_TEST(j4_how_late_says_how_long_it_reads_before_it_speaks)
+TEST(j4_how_late_says_how_long_it_reads_before_it_speaks, .loops = COUNT(lates))
 {
     on_ring("a b m");
     at(s, 4);
@@ -497,9 +484,8 @@ START_TEST(j4_how_late_says_how_long_it_reads_before_it_speaks)
     const char *text = transcript(s);
     ck_assert_msg(strncmp(text, lates[_i].says, strlen(lates[_i].says)) == 0, "%s", text);
 }
-END_TEST
 
-START_TEST(j4_late_again_it_does_not_wait_again)
+TEST(j4_late_again_it_does_not_wait_again)
 {
     on_ring("a b m");
     at(s, 4);
@@ -510,9 +496,8 @@ START_TEST(j4_late_again_it_does_not_wait_again)
     timer(s);
     expect(s, "11.000 > ping m a b\n");
 }
-END_TEST
 
-START_TEST(j4_without_anything_due_nobody_is_late)
+TEST(j4_without_anything_due_nobody_is_late)
 {
     listening();
     link_down(s);
@@ -521,9 +506,10 @@ START_TEST(j4_without_anything_due_nobody_is_late)
     timer(s);
     expect(s, "");
 }
-END_TEST
 
 // --- H4: known and forgotten -------------------------------------------------------------------
+
+CASE("H4: known and forgotten");
 
 // Many nodes say that they start.
 static void flood(int first, int last)
@@ -537,7 +523,7 @@ static void flood(int first, int last)
 
 static const bool seen_meanwhile[] = {false, true};
 
-START_TEST(h4_a_full_table_forgets_those_unseen_for_longest)
+TEST(h4_a_full_table_forgets_those_unseen_for_longest, .loops = COUNT(seen_meanwhile))
 {
     on_ring("a b");
     hear_vers(s, "z", 5);
@@ -554,9 +540,8 @@ START_TEST(h4_a_full_table_forgets_those_unseen_for_longest)
     at(s, 30);
     ck_assert_int_eq(strstr(transcript(s), "25.500 > ping m a b") == NULL, seen_meanwhile[_i]);
 }
-END_TEST
 
-START_TEST(h4_nobody_on_the_ring_is_forgotten)
+TEST(h4_nobody_on_the_ring_is_forgotten)
 {
     on_ring("a b m");
     forget(s);
@@ -564,9 +549,8 @@ START_TEST(h4_nobody_on_the_ring_is_forgotten)
     at(s, 10.5);
     ck_assert_ptr_nonnull(strstr(transcript(s), "10.500 > ping m a b\n"));
 }
-END_TEST
 
-START_TEST(h4_the_table_is_bounded)
+TEST(h4_the_table_is_bounded)
 {
     step_at(1, INPUT_LINK_UP);
     for (int i = 0; i < 2 * ENGINE_NODES_MIN; i++) {
@@ -578,7 +562,6 @@ START_TEST(h4_the_table_is_bounded)
     step_at(6.25, INPUT_TIMER);
     ck_assert_uint_eq(event_of(EVENT_SLOT)->members, ENGINE_NODES_MIN);
 }
-END_TEST
 
 // Alone, how many are known in the slot that stands next after that time.
 static uint32_t members_after(double seconds)
@@ -595,16 +578,17 @@ static uint32_t members_after(double seconds)
 }
 
 // Two are known, so for 2 * (2 + 2) * 5 turns of up to 13.75.
-START_TEST(h4_who_is_unseen_for_as_long_as_the_ring_could_need_is_forgotten)
+TEST(h4_who_is_unseen_for_as_long_as_the_ring_could_need_is_forgotten)
 {
     lead();
     hear_at(7, (struct message){.type = MESSAGE_INIT, .node = name_of("x")});
     ck_assert_uint_eq(members_after(7 + 40 * 13.75), 2);
     ck_assert_uint_eq(members_after(7 + 41 * 13.75 + 10), 1); // a slot later
 }
-END_TEST
 
 // --- Any sequence of inputs --------------------------------------------------------------------
+
+CASE("Any sequence of inputs");
 
 static const char *const names[] = {"a", "b", "c", "d", "e", "m", "x", "y"};
 enum { NAMES = sizeof names / sizeof *names };
@@ -820,7 +804,7 @@ static void let_time_pass(void)
 
 enum { SEEDS = 40 };
 
-START_TEST(i7_no_sequence_of_inputs_breaks_the_promises_of_the_door)
+TEST(i7_no_sequence_of_inputs_breaks_the_promises_of_the_door, .loops = SEEDS)
 {
     memset(any.members, 0, sizeof any.members);
     any.random = (uint64_t)_i;
@@ -837,92 +821,4 @@ START_TEST(i7_no_sequence_of_inputs_breaks_the_promises_of_the_door)
         watch();
         settle();
     }
-}
-END_TEST
-
-// --- The suite ----------------------------------------------------------------------------------
-
-#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 60); // under sanitizers and valgrind
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_what_events_say(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "What events say");
-    tcase_add_test(tcase, the_first_step_reports_the_parameters);
-    tcase_add_test(tcase, a_tag_says_slot_end_and_value);
-    tcase_add_test(tcase, a_tag_has_the_value_of_its_beacon);
-    tcase_add_test(tcase, an_untag_says_the_slot_of_its_tag);
-    tcase_add_test(tcase, a_detag_says_the_slot_of_its_tag);
-    tcase_add_test(tcase, a_ping_says_who_leads_with_what);
-    tcase_add_loop_test(tcase, a_slot_says_slot_leader_ring_and_how_many_are_known, 0,
-                        COUNT(sizes));
-    tcase_add_test(tcase, a_copy_of_a_beacon_is_reported_once);
-    tcase_add_test(tcase, good_nodes_are_reported_when_they_change_while_there_is_no_value);
-    tcase_add_test(tcase, good_nodes_are_those_that_are_known_to_be_ready);
-}
-
-static void add_the_deadline(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "The deadline");
-    tcase_add_test(tcase, nothing_is_due_without_a_link);
-    tcase_add_test(tcase, nothing_is_due_after_stop);
-    tcase_add_test(tcase, nothing_is_due_for_a_disabled_node_but_to_report_another_turn);
-    tcase_add_test(tcase, the_deadline_is_the_next_thing_due);
-    tcase_add_test(tcase, a_timer_that_is_early_does_nothing);
-    tcase_add_test(tcase, tagged_until_is_the_end_of_the_tag_or_of_the_lease);
-    tcase_add_test(tcase, nobody_is_tagged_while_pending);
-    tcase_add_test(tcase, a_full_table_is_aligned_and_fits_its_memory);
-}
-
-static void add_j4_waking_late(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J4: waking late");
-    tcase_add_test(tcase, j4_listens_for_one_gap_after_waking);
-    tcase_add_test(tcase, j4_says_nothing_for_one_gap);
-    tcase_add_test(tcase, j4_speaks_after_that_gap_when_nobody_did);
-    tcase_add_loop_test(tcase, m1_who_slept_for_long_says_who_it_is, 0, COUNT(wakings));
-    tcase_add_test(tcase, j4_drops_answers_that_waited);
-    tcase_add_loop_test(tcase, j4_how_late_says_how_long_it_reads_before_it_speaks, 0,
-                        COUNT(lates));
-    tcase_add_test(tcase, j4_late_again_it_does_not_wait_again);
-    tcase_add_test(tcase, j4_without_anything_due_nobody_is_late);
-}
-
-static void add_j6_known_and_forgotten(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H4: known and forgotten");
-    tcase_add_loop_test(tcase, h4_a_full_table_forgets_those_unseen_for_longest, 0,
-                        COUNT(seen_meanwhile));
-    tcase_add_test(tcase, h4_nobody_on_the_ring_is_forgotten);
-    tcase_add_test(tcase, h4_the_table_is_bounded);
-    tcase_add_test(tcase, h4_who_is_unseen_for_as_long_as_the_ring_could_need_is_forgotten);
-}
-
-static void add_any_sequence_of_inputs(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "Any sequence of inputs");
-    tcase_add_loop_test(tcase, i7_no_sequence_of_inputs_breaks_the_promises_of_the_door, 0, SEEDS);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("engine");
-    add_what_events_say(suite);
-    add_the_deadline(suite);
-    add_j4_waking_late(suite);
-    add_j6_known_and_forgotten(suite);
-    add_any_sequence_of_inputs(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Values from JSON and back, and events as JSON: the keys that programs rely on, in lines that any
 // reader of JSON takes.
-#include <check.h>
 #include <jansson.h>
 #include <locale.h>
 #include <stdlib.h>
@@ -12,9 +11,14 @@
 #include "base/format/decimal.h"
 #include "core/base/value.h"
 #include "core/wire/codec.h"
+#include "harness/test.h"
 #include "lib/config/value_json.h"
 
 // --- Values ------------------------------------------------------------------------------------
+
+// The timeout allows for the test that makes a locale.
+FIXTURE(.timeout_s = 60);
+CASE("json");
 
 #define BYTES(text) text, sizeof(text) - 1
 
@@ -50,7 +54,7 @@ static const struct {
     {"[[[[[[[1]]]]]]]", BYTES("\x81\x81\x81\x81\x81\x81\x81\x01"), "[[[[[[[1]]]]]]]"},
 };
 
-START_TEST(a_value_is_written_as_cbor_and_shown_again)
+TEST(a_value_is_written_as_cbor_and_shown_again, .loops = sizeof values / sizeof *values)
 {
     uint8_t cbor[VALUE_MAX_BYTES];
     size_t len = 0;
@@ -65,7 +69,6 @@ START_TEST(a_value_is_written_as_cbor_and_shown_again)
     ck_assert_int_eq(cbor_json_decode(cbor, len, CBOR_JSON_VALUE, shown, strlen(values[_i].shown)),
                      -1);
 }
-END_TEST
 
 // Values that only other kinds of nodes write, and how they are shown.
 static const struct {
@@ -81,7 +84,7 @@ static const struct {
     {BYTES("\x82\x40\x40"), "[\"h''\",\"h''\"]"},
 };
 
-START_TEST(a_value_of_another_kind_of_node_is_shown)
+TEST(a_value_of_another_kind_of_node_is_shown, .loops = sizeof foreign / sizeof *foreign)
 {
     char shown[256];
     ck_assert_int_ge(cbor_json_decode((const uint8_t *)foreign[_i].cbor, foreign[_i].len,
@@ -89,7 +92,6 @@ START_TEST(a_value_of_another_kind_of_node_is_shown)
                      0);
     ck_assert_str_eq(shown, foreign[_i].shown);
 }
-END_TEST
 
 static const struct {
     const char *json, *word;
@@ -99,7 +101,7 @@ static const struct {
     {"[{}]", "an array of"},   {"[[[[[[[[1]]]]]]]]", "deeper"}, {"18446744073709551616", "JSON"},
 };
 
-START_TEST(what_is_no_value_is_refused_in_words)
+TEST(what_is_no_value_is_refused_in_words, .loops = sizeof refused / sizeof *refused)
 {
     uint8_t cbor[VALUE_MAX_BYTES];
     size_t len;
@@ -108,9 +110,8 @@ START_TEST(what_is_no_value_is_refused_in_words)
                      -1);
     ck_assert_msg(strstr(why, refused[_i].word) != NULL, "%s", why);
 }
-END_TEST
 
-START_TEST(a_value_that_does_not_fit_is_refused)
+TEST(a_value_that_does_not_fit_is_refused)
 {
     uint8_t cbor[VALUE_MAX_BYTES];
     size_t len;
@@ -126,7 +127,6 @@ START_TEST(a_value_that_does_not_fit_is_refused)
     }
     ck_assert_msg(strstr(why, "at most 255 bytes") != NULL, "%s", why);
 }
-END_TEST
 
 // --- Events ------------------------------------------------------------------------------------
 
@@ -200,7 +200,7 @@ static const struct {
     {ACTOR_EVENT_RAW, HEAD("raw") ", \"message\": [1]}"},
 };
 
-START_TEST(an_event_has_its_keys)
+TEST(an_event_has_its_keys, .loops = sizeof events / sizeof *events)
 {
     struct actor_event event = make_event(events[_i].type);
     char json[ACTOR_EVENT_JSON_MAX];
@@ -211,7 +211,6 @@ START_TEST(an_event_has_its_keys)
     ck_assert_ptr_nonnull(parsed);
     json_decref(parsed);
 }
-END_TEST
 
 // Events without the parts that may be missing. Their truth values are those that the events above
 // do not have.
@@ -247,26 +246,24 @@ static const struct {
      ", \"object\": \"dict/d\", \"key\": \"k\", \"index\": 9}"},
 };
 
-START_TEST(each_event_has_a_name)
+TEST(each_event_has_a_name)
 {
     for (int type = 0; type <= ACTOR_EVENT_BEACONS_BACK; type++) {
         ck_assert_str_ne(actor_event_name((enum actor_event_type)type), "?");
     }
     ck_assert_str_eq(actor_event_name((enum actor_event_type)(ACTOR_EVENT_BEACONS_BACK + 1)), "?");
 }
-END_TEST
 
-START_TEST(what_an_event_has_not_is_null)
+TEST(what_an_event_has_not_is_null, .loops = sizeof bare / sizeof *bare)
 {
     char json[ACTOR_EVENT_JSON_MAX];
     size_t len = (size_t)actor_event_json(&bare[_i].event, json, sizeof json);
     ck_assert_uint_gt(len, strlen(bare[_i].end));
     ck_assert_str_eq(json + len - strlen(bare[_i].end), bare[_i].end);
 }
-END_TEST
 
 // Each character becomes six.
-START_TEST(a_long_reason_is_not_lost)
+TEST(a_long_reason_is_not_lost)
 {
     char reason[512] = "", json[ACTOR_EVENT_JSON_MAX];
     struct actor_event event = make_event(ACTOR_EVENT_LINK_DOWN);
@@ -274,9 +271,8 @@ START_TEST(a_long_reason_is_not_lost)
     event.reason = reason;
     ck_assert_int_gt(actor_event_json(&event, json, sizeof json), 6 * 511);
 }
-END_TEST
 
-START_TEST(an_event_that_does_not_fit_is_refused)
+TEST(an_event_that_does_not_fit_is_refused)
 {
     struct actor_event event = make_event(ACTOR_EVENT_RECOVER);
     char json[ACTOR_EVENT_JSON_MAX];
@@ -286,10 +282,9 @@ START_TEST(an_event_that_does_not_fit_is_refused)
     }
     ck_assert_int_eq(actor_event_json(&event, json, len + 1), (int)len);
 }
-END_TEST
 
 // Two rings as long as a packet, of names that are all escapes.
-START_TEST(the_longest_event_fits)
+TEST(the_longest_event_fits)
 {
     char name[65] = "", json[ACTOR_EVENT_JSON_MAX];
     const char *ring[62];
@@ -302,11 +297,10 @@ START_TEST(the_longest_event_fits)
     event.ring = event.remote = (struct actor_names){62, ring};
     ck_assert_int_gt(actor_event_json(&event, json, sizeof json), 2 * 62 * 2 * 64);
 }
-END_TEST
 
 #ifdef __GLIBC__ // musl writes a point in every locale
 // As they do in Germany, where "1,5" is a number. The locale is made for the test.
-START_TEST(numbers_have_a_point_in_every_locale)
+TEST(numbers_have_a_point_in_every_locale)
 {
     char directory[] = "/tmp/locale-XXXXXX", command[200], json[ACTOR_EVENT_JSON_MAX], text[40];
     ck_assert_ptr_nonnull(mkdtemp(directory));
@@ -330,34 +324,4 @@ START_TEST(numbers_have_a_point_in_every_locale)
     snprintf(command, sizeof command, "rm -r %s", directory);
     ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): of this test's own words
 }
-END_TEST
 #endif
-
-int main(void)
-{
-    Suite *suite = suite_create("json");
-    TCase *tests = tcase_create("json");
-    tcase_set_timeout(tests, 60); // a locale is made
-    tcase_add_loop_test(tests, a_value_is_written_as_cbor_and_shown_again, 0,
-                        sizeof values / sizeof *values);
-    tcase_add_loop_test(tests, a_value_of_another_kind_of_node_is_shown, 0,
-                        sizeof foreign / sizeof *foreign);
-    tcase_add_loop_test(tests, what_is_no_value_is_refused_in_words, 0,
-                        sizeof refused / sizeof *refused);
-    tcase_add_test(tests, a_value_that_does_not_fit_is_refused);
-    tcase_add_loop_test(tests, an_event_has_its_keys, 0, sizeof events / sizeof *events);
-    tcase_add_test(tests, each_event_has_a_name);
-    tcase_add_loop_test(tests, what_an_event_has_not_is_null, 0, sizeof bare / sizeof *bare);
-    tcase_add_test(tests, a_long_reason_is_not_lost);
-    tcase_add_test(tests, an_event_that_does_not_fit_is_refused);
-    tcase_add_test(tests, the_longest_event_fits);
-#ifdef __GLIBC__
-    tcase_add_test(tests, numbers_have_a_point_in_every_locale);
-#endif
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Events that wait for a program: whole copies, in their order, and of one that does not come in
 // time never a tag without its untag.
+#include "harness/test.h"
 #include "lib/link/event_queue.h"
 
-#include <check.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static struct event_queue event_queue;
@@ -34,7 +33,10 @@ static bool is_readable(void)
     return poll(&fd, 1, 0) == 1;
 }
 
-START_TEST(an_event_is_kept_whole)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("mailbox");
+
+TEST(an_event_is_kept_whole)
 {
     char reason[] = "end", first[] = "b", second[] = "a";
     const char *names[] = {first, second};
@@ -58,9 +60,8 @@ START_TEST(an_event_is_kept_whole)
     ck_assert_uint_eq(kept->index, 2);
     ck_assert_ptr_null(event_queue_pop(&event_queue));
 }
-END_TEST
 
-START_TEST(a_descriptor_tells_that_events_wait)
+TEST(a_descriptor_tells_that_events_wait)
 {
     ck_assert(!is_readable());
     put("g", ACTOR_EVENT_PING, 0);
@@ -73,9 +74,8 @@ START_TEST(a_descriptor_tells_that_events_wait)
     event_queue_end(&event_queue);
     ck_assert(is_readable());
 }
-END_TEST
 
-START_TEST(what_says_nothing_of_roles_goes_first)
+TEST(what_says_nothing_of_roles_goes_first)
 {
     put("g", ACTOR_EVENT_TAG, 5);
     for (int i = 0; i < 2 * EVENT_QUEUE_MAX; i++) {
@@ -92,10 +92,9 @@ START_TEST(what_says_nothing_of_roles_goes_first)
     ck_assert_int_eq(event->type, ACTOR_EVENT_UNTAG);
     ck_assert_uint_eq(event->skipped, 1); // before the last one
 }
-END_TEST
 
 // Two groups, of which this node has the turn again and again, and the program sees some of it.
-START_TEST(a_tag_is_never_without_its_untag)
+TEST(a_tag_is_never_without_its_untag)
 {
     static const char *const groups[] = {"g", "h"};
     int holds[] = {0, 0}, seen = 0, skipped = 0;
@@ -121,10 +120,9 @@ START_TEST(a_tag_is_never_without_its_untag)
     }
     ck_assert_int_gt(skipped, 0);
 }
-END_TEST
 
 // Each group has at most so much to say that a program has to see.
-START_TEST(many_groups_need_more)
+TEST(many_groups_need_more)
 {
     char group[16];
     for (int i = 0; i < 5 * EVENT_QUEUE_MAX; i++) {
@@ -133,23 +131,4 @@ START_TEST(many_groups_need_more)
     }
     ck_assert_uint_le(event_queue.count, 2 * 700);
     ck_assert_uint_ge(event_queue.count, 700);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("mailbox");
-    TCase *tests = tcase_create("mailbox");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, an_event_is_kept_whole);
-    tcase_add_test(tests, a_descriptor_tells_that_events_wait);
-    tcase_add_test(tests, what_says_nothing_of_roles_goes_first);
-    tcase_add_test(tests, a_tag_is_never_without_its_untag);
-    tcase_add_test(tests, many_groups_need_more);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
