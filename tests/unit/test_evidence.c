@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Single rules of doc/protocol/presence.md for one agent, with exact times.
-#include <check.h>
 
 #include "base/util/time_units.h"
+#include "harness/test.h"
 #include "presence/state_topics.h"
 #include "presence/stations/station_publisher.h"
 
@@ -148,7 +148,10 @@ static void receive_old_row(enum name_state state)
                             &(struct register_memo){0});
 }
 
-START_TEST(old_evidence_overrides_no_fresh_will)
+FIXTURE(.set_up = set_up, .timeout_s = 60);
+CASE("R4: fresh");
+
+TEST(old_evidence_overrides_no_fresh_will)
 {
     SAY(NAME_ONLINE, .for_s = 0);
     run(1);
@@ -160,17 +163,19 @@ START_TEST(old_evidence_overrides_no_fresh_will)
     ck_assert_int_eq(agent.memory[0].row.state, NAME_OFFLINE);
     ck_assert_int_eq(agent.initials, 0);
 }
-END_TEST
 
-START_TEST(old_row_introduces_a_name_and_starts_its_timeout)
+CASE("R4: old");
+
+TEST(old_row_introduces_a_name_and_starts_its_timeout)
 {
     receive_old_row(NAME_ONLINE);
     expect_leave_after(600 * 12 / 11 + 600 * 22 / 10 + LEAVE_AFTER_S);
     ck_assert(agent.joins == 0 && agent.initials == 1);
 }
-END_TEST
 
-START_TEST(old_row_does_not_undo_a_stored_event_that_was_just_published)
+CASE("R4: stored");
+
+TEST(old_row_does_not_undo_a_stored_event_that_was_just_published)
 {
     SAY(NAME_ONLINE, .for_s = 10);
     run(1);
@@ -181,27 +186,30 @@ START_TEST(old_row_does_not_undo_a_stored_event_that_was_just_published)
     receive_old_row(NAME_ONLINE);
     ck_assert_int_eq(agent.memory[0].row.state, NAME_OFFLINE);
 }
-END_TEST
 
-START_TEST(hooks_get_no_old_leave_of_a_station_that_has_just_reported)
+CASE("R4: hooks");
+
+TEST(hooks_get_no_old_leave_of_a_station_that_has_just_reported)
 {
     SAY(NAME_ONLINE, .for_s = 600);
     receive_old_row(NAME_OFFLINE);
     run(1);
     ck_assert(agent.joins == 1 && agent.initials == 0);
 }
-END_TEST
 
-START_TEST(retained_will_of_an_unknown_name_counts_at_once)
+CASE("R5: unknown");
+
+TEST(retained_will_of_an_unknown_name_counts_at_once)
 {
     WILL(.is_old = true, .for_s = 300);
     SAY(NAME_ONLINE, .is_old = true, .is_telemetry = true, .for_s = 300);
     run(1);
     ck_assert(agent.leaves == 1 && agent.joins == 0);
 }
-END_TEST
 
-START_TEST(retained_word_counts_if_it_differs)
+CASE("R5: word");
+
+TEST(retained_word_counts_if_it_differs)
 {
     SAY(NAME_ONLINE, .is_old = true);
     run(1);
@@ -213,9 +221,10 @@ START_TEST(retained_word_counts_if_it_differs)
     run(10);
     ck_assert_int_eq(agent.joins, 2);
 }
-END_TEST
 
-START_TEST(retained_will_counts_as_soon_if_it_was_pending)
+CASE("R5: same will");
+
+TEST(retained_will_counts_as_soon_if_it_was_pending)
 {
     SAY(NAME_ONLINE, .for_s = 0);
     run(1);
@@ -224,9 +233,10 @@ START_TEST(retained_will_counts_as_soon_if_it_was_pending)
     WILL(.is_old = true);
     expect_leave_after(5 * LEAVE_AFTER_S);
 }
-END_TEST
 
-START_TEST(retained_will_does_not_count_again_after_telemetry)
+CASE("R5: telemetry");
+
+TEST(retained_will_does_not_count_again_after_telemetry)
 {
     WILL(.for_s = 0);
     expect_leave_after(LEAVE_AFTER_S);
@@ -237,9 +247,10 @@ START_TEST(retained_will_does_not_count_again_after_telemetry)
     run(10 * LEAVE_AFTER_S);
     ck_assert(agent.joins == 1 && agent.leaves == 1);
 }
-END_TEST
 
-START_TEST(retained_word_revives_no_expired_or_forgotten_name)
+CASE("R5: ended");
+
+TEST(retained_word_revives_no_expired_or_forgotten_name)
 {
     for (uint32_t for_s = 0; for_s <= 10; for_s += 10) {
         SAY(NAME_ONLINE, .for_s = for_s);
@@ -253,9 +264,10 @@ START_TEST(retained_word_revives_no_expired_or_forgotten_name)
         ck_assert(!name_is_joined(agent.memory[0].row.state) && agent.leaves == agent.joins);
     }
 }
-END_TEST
 
-START_TEST(replay_of_a_bridge_revives_nothing_in_either_order)
+CASE("R5: bridge");
+
+TEST(replay_of_a_bridge_revives_nothing_in_either_order)
 {
     WILL(.is_old = true, .for_s = 300);
     run(5);
@@ -272,9 +284,10 @@ START_TEST(replay_of_a_bridge_revives_nothing_in_either_order)
     run(2);
     ck_assert_int_eq(agent.joins, 1);
 }
-END_TEST
 
-START_TEST(sleeper_keeps_its_due_time)
+CASE("R7: due time");
+
+TEST(sleeper_keeps_its_due_time)
 {
     SAY(NAME_ASLEEP, .for_s = 1000);
     for (int i = 0; i < 5; i++) {
@@ -283,17 +296,19 @@ START_TEST(sleeper_keeps_its_due_time)
     }
     expect_leave_after(500 + LEAVE_AFTER_S);
 }
-END_TEST
 
-START_TEST(word_of_sleep_keeps_the_timeout_of_the_readings)
+CASE("R5: sleep");
+
+TEST(word_of_sleep_keeps_the_timeout_of_the_readings)
 {
     SAY(NAME_ONLINE, .is_telemetry = true, .for_s = 1000);
     SAY(NAME_ASLEEP, .keeps_timeout = true);
     expect_leave_after(2200 + LEAVE_AFTER_S);
 }
-END_TEST
 
-START_TEST(station_may_have_fallen_asleep_unheard)
+CASE("R7: last sleep");
+
+TEST(station_may_have_fallen_asleep_unheard)
 {
     SAY(NAME_ONLINE, .for_s = 10);
     run(20);
@@ -304,7 +319,8 @@ START_TEST(station_may_have_fallen_asleep_unheard)
     ck_assert_int_eq(agent.memory[0].observed.seen_ms, 0);
     expect_leave_after(1125 + LEAVE_AFTER_S);
 }
-END_TEST
+
+CASE("R7: one absence");
 
 static void work_sleep_and_wake(void)
 {
@@ -317,22 +333,24 @@ static void work_sleep_and_wake(void)
     restart(true);
 }
 
-START_TEST(one_planned_absence_delays_no_later_leave)
+TEST(one_planned_absence_delays_no_later_leave)
 {
     work_sleep_and_wake();
     expect_leave_after(120 + 242 + LEAVE_AFTER_S);
 }
-END_TEST
 
-START_TEST(second_sleep_is_regular_however_long_the_station_was_awake)
+CASE("R7: second sleep");
+
+TEST(second_sleep_is_regular_however_long_the_station_was_awake)
 {
     work_sleep_and_wake();
     work_sleep_and_wake();
     expect_leave_after(1125 + LEAVE_AFTER_S);
 }
-END_TEST
 
-START_TEST(will_of_another_session_waits_for_the_promise)
+CASE("R7: session");
+
+TEST(will_of_another_session_waits_for_the_promise)
 {
     SAY(NAME_ONLINE, .for_s = 110, .session = 2);
     run(5);
@@ -340,7 +358,8 @@ START_TEST(will_of_another_session_waits_for_the_promise)
     SAY(NAME_OFFLINE, NAME_LOST, .session = 1);
     expect_leave_after(120 + LEAVE_AFTER_S);
 }
-END_TEST
+
+CASE("R20: late report");
 
 // A digit is a report of that session, a letter the will of session 1 (a) or 2 (b), and a dot a
 // second. Returns whether the name has counted as a duplicate at any time.
@@ -360,7 +379,7 @@ static bool play_sessions(const char *story)
     return was_duplicate;
 }
 
-START_TEST(late_report_and_will_make_no_clone_and_no_leave)
+TEST(late_report_and_will_make_no_clone_and_no_leave)
 {
     static const char *const stories[] = {"1.2.1a",  "1.2.11...a", "1.2.1.2.a", "2.1a.2",
                                           "2.1.2.a", "3.1.2.1a",   "2.1a"};
@@ -373,16 +392,18 @@ START_TEST(late_report_and_will_make_no_clone_and_no_leave)
         expect_leave_after(LEAVE_AFTER_S);
     }
 }
-END_TEST
 
-START_TEST(sessions_that_alternate_without_a_will_are_clones)
+CASE("R20: clones");
+
+TEST(sessions_that_alternate_without_a_will_are_clones)
 {
     ck_assert(play_sessions("1.2.1......"));
     play_sessions("2.1.ab");
     run(2 * LEAVE_AFTER_S);
     ck_assert(agent.leaves == 0 && station_is_duplicate(agent.memory, agent.now_ns));
 }
-END_TEST
+
+CASE("R1: stall");
 
 // The agent runs, and its probes stay on their way. Returns the first of them.
 static int64_t run_without_echoes(int seconds)
@@ -408,15 +429,16 @@ static void join_and_lose(void)
     run(10);
 }
 
-START_TEST(will_outlasts_a_stall)
+TEST(will_outlasts_a_stall)
 {
     join_and_lose();
     agent.now_ns += 100 * NS_PER_S;
     expect_leave_after(LEAVE_AFTER_S - 10);
 }
-END_TEST
 
-START_TEST(late_probe_ends_no_will_that_an_unread_report_cancels)
+CASE("R1: late probe");
+
+TEST(late_probe_ends_no_will_that_an_unread_report_cancels)
 {
     agent.stations.leave_after_ns = 0;
     SAY(NAME_ONLINE, .for_s = 110);
@@ -426,9 +448,10 @@ START_TEST(late_probe_ends_no_will_that_an_unread_report_cancels)
     station_publisher_echo(&agent.publisher, probe_ns);
     ck_assert_int_eq(agent.memory[0].observed.state, NAME_ONLINE);
 }
-END_TEST
 
-START_TEST(dropped_messages_cancel_a_will)
+CASE("R1: dropped");
+
+TEST(dropped_messages_cancel_a_will)
 {
     enum { OVERRUN, PROBE_LOST_IN_STALL, PROBE_LOST_IN_BACKLOG, KINDS };
     for (int kind = 0; kind < KINDS; kind++) {
@@ -441,9 +464,10 @@ START_TEST(dropped_messages_cancel_a_will)
         expect_leave_after(120 + 242 + LEAVE_AFTER_S);
     }
 }
-END_TEST
 
-START_TEST(backlog_delays_no_join_and_cancels_no_will)
+CASE("R1: backlog");
+
+TEST(backlog_delays_no_join_and_cancels_no_will)
 {
     join_and_lose();
     agent.publisher.is_behind = true;
@@ -460,9 +484,10 @@ START_TEST(backlog_delays_no_join_and_cancels_no_will)
     run(2);
     ck_assert_int_eq(agent.leaves, 1);
 }
-END_TEST
 
-START_TEST(same_file_and_clock_give_another_identifier)
+CASE("R8: identifier");
+
+TEST(same_file_and_clock_give_another_identifier)
 {
     SAY(NAME_ONLINE, .for_s = 10);
     run(1);
@@ -472,7 +497,8 @@ START_TEST(same_file_and_clock_give_another_identifier)
     run(1);
     ck_assert(agent.joins == 1 && agent.id != first);
 }
-END_TEST
+
+CASE("R4: overdue report");
 
 // Another publisher's leave arrives this long after a report for 100 s, and then the broker
 // restarts. Returns the number of joins that follow without a further report.
@@ -495,26 +521,29 @@ static int count_joins_after_leave(double silent_s)
     return agent.joins;
 }
 
-START_TEST(leave_just_before_the_own_timeout_is_accepted)
+TEST(leave_just_before_the_own_timeout_is_accepted)
 {
     ck_assert_int_eq(count_joins_after_leave(220 + LEAVE_AFTER_S - 0.1), 0);
 }
-END_TEST
 
-START_TEST(leave_despite_a_valid_report_is_corrected)
+CASE("R4: valid report");
+
+TEST(leave_despite_a_valid_report_is_corrected)
 {
     ck_assert_int_eq(count_joins_after_leave(200), 1);
 }
-END_TEST
 
-START_TEST(row_of_a_sleeper_keeps_the_identifier_of_its_join)
+CASE("R8: sleeper");
+
+TEST(row_of_a_sleeper_keeps_the_identifier_of_its_join)
 {
     work_sleep_and_wake();
     ck_assert_uint_eq(station_event_id(agent.memory), agent.id);
 }
-END_TEST
 
-START_TEST(restless_sleeper_changes_its_state_every_two_seconds)
+CASE("R10: state topic");
+
+TEST(restless_sleeper_changes_its_state_every_two_seconds)
 {
     for (int i = 0; i < 200; i++) {
         SAY(NAME_ASLEEP, .for_s = 60);
@@ -525,9 +554,10 @@ START_TEST(restless_sleeper_changes_its_state_every_two_seconds)
     run(2.1);
     ck_assert_int_eq(agent.memory[0].row.state, NAME_ONLINE);
 }
-END_TEST
 
-START_TEST(failure_halves_the_batch_and_doubles_the_pause)
+CASE("R12: pace");
+
+TEST(failure_halves_the_batch_and_doubles_the_pause)
 {
     struct pace pace = {.next_ns = NS_PER_S};
     for (int failures = 1; failures < 12; failures++) {
@@ -544,9 +574,10 @@ START_TEST(failure_halves_the_batch_and_doubles_the_pause)
     }
     ck_assert(pace_size(&pace, 100) == 100 && !pace_is_stuck(&pace, 200 * NS_PER_S));
 }
-END_TEST
 
-START_TEST(refused_events_stop_neither_rows_nor_states)
+CASE("R13: stuck events");
+
+TEST(refused_events_stop_neither_rows_nor_states)
 {
     agent.refuses_events = true;
     SAY(NAME_ONLINE, .for_s = 10);
@@ -558,9 +589,10 @@ START_TEST(refused_events_stop_neither_rows_nor_states)
     run(6);
     ck_assert(agent.joins == 0 && agent.leaves == 1);
 }
-END_TEST
 
-START_TEST(replay_of_a_bridge_cancels_no_pending_will)
+CASE("R5: pending will");
+
+TEST(replay_of_a_bridge_cancels_no_pending_will)
 {
     SAY(NAME_ONLINE, .for_s = 0);
     run(5);
@@ -572,9 +604,10 @@ START_TEST(replay_of_a_bridge_cancels_no_pending_will)
     SAY(NAME_ONLINE, .is_telemetry = true);
     expect_leave_after(LEAVE_AFTER_S);
 }
-END_TEST
 
-START_TEST(retained_word_counts_after_an_overrun)
+CASE("R5: overrun");
+
+TEST(retained_word_counts_after_an_overrun)
 {
     WILL(.for_s = 0);
     expect_leave_after(LEAVE_AFTER_S);
@@ -584,9 +617,10 @@ START_TEST(retained_word_counts_after_an_overrun)
     run(1);
     ck_assert_int_eq(agent.joins, 1);
 }
-END_TEST
 
-START_TEST(state_of_a_member_that_has_returned_is_not_repeated)
+CASE("R6: member");
+
+TEST(state_of_a_member_that_has_returned_is_not_repeated)
 {
     struct name_register *names = &agent.stations.names;
     struct register_entry *member =
@@ -605,7 +639,8 @@ START_TEST(state_of_a_member_that_has_returned_is_not_repeated)
     state_topics_write(names, agent.now_ns);
     ck_assert_int_eq(agent.states, 1);
 }
-END_TEST
+
+CASE("R6: broker");
 
 static void restore_backup(void)
 {
@@ -623,7 +658,7 @@ static void read_state_topic(struct register_row state)
     station_publisher_read(&agent.publisher, "x", &state);
 }
 
-START_TEST(outdated_online_of_the_broker_is_corrected_after_leave_after)
+TEST(outdated_online_of_the_broker_is_corrected_after_leave_after)
 {
     WILL(.is_old = true);
     run(1);
@@ -634,9 +669,10 @@ START_TEST(outdated_online_of_the_broker_is_corrected_after_leave_after)
     run(4);
     ck_assert_int_eq(agent.states, 2);
 }
-END_TEST
 
-START_TEST(correction_also_waits_while_a_restored_device_stays_silent)
+CASE("R6: restored");
+
+TEST(correction_also_waits_while_a_restored_device_stays_silent)
 {
     const struct register_row online = {.serial = 1, .state = NAME_ONLINE};
     WILL(.is_old = true);
@@ -656,9 +692,10 @@ START_TEST(correction_also_waits_while_a_restored_device_stays_silent)
     run(4);
     ck_assert_int_eq(agent.states, 2);
 }
-END_TEST
 
-START_TEST(restored_station_joins_again_with_its_next_report)
+CASE("R16: alive");
+
+TEST(restored_station_joins_again_with_its_next_report)
 {
     SAY(NAME_ONLINE, .for_s = 110);
     run(1);
@@ -670,9 +707,10 @@ START_TEST(restored_station_joins_again_with_its_next_report)
     run(100);
     ck_assert(agent.joins == 1 && agent.states == 1 && agent.initials == 1 && agent.id != first);
 }
-END_TEST
 
-START_TEST(restored_station_that_is_dead_is_never_called_online)
+CASE("R16: dead");
+
+TEST(restored_station_that_is_dead_is_never_called_online)
 {
     SAY(NAME_ONLINE, .for_s = 110);
     run(1);
@@ -681,9 +719,10 @@ START_TEST(restored_station_that_is_dead_is_never_called_online)
     run(200);
     ck_assert(agent.joins == 0 && agent.states == 1 && agent.initials == 0);
 }
-END_TEST
 
-START_TEST(restored_sleeper_gets_its_state_before_it_wakes)
+CASE("R16: sleeper");
+
+TEST(restored_sleeper_gets_its_state_before_it_wakes)
 {
     SAY(NAME_ASLEEP, .for_s = DAY_S);
     run(1);
@@ -696,9 +735,10 @@ START_TEST(restored_sleeper_gets_its_state_before_it_wakes)
     run(2);
     ck_assert_int_eq(agent.joins, 1);
 }
-END_TEST
 
-START_TEST(restored_row_that_the_broker_confirms_is_not_repeated)
+CASE("R16: confirmed");
+
+TEST(restored_row_that_the_broker_confirms_is_not_repeated)
 {
     SAY(NAME_ONLINE, .for_s = 110);
     run(1);
@@ -708,9 +748,10 @@ START_TEST(restored_row_that_the_broker_confirms_is_not_repeated)
     run(100);
     ck_assert(agent.joins == 0 && agent.states == 0 && agent.initials == 0);
 }
-END_TEST
 
-START_TEST(new_agent_announces_an_offline_state_after_two_missed_reports)
+CASE("R16: new agent");
+
+TEST(new_agent_announces_an_offline_state_after_two_missed_reports)
 {
     station_publisher_connect(&agent.publisher, true);
     read_state_topic((struct register_row){.serial = 1, .state = NAME_OFFLINE, .for_s = 110});
@@ -719,9 +760,10 @@ START_TEST(new_agent_announces_an_offline_state_after_two_missed_reports)
     run(6);
     ck_assert(agent.initials == 1 && agent.leaves == 0);
 }
-END_TEST
 
-START_TEST(each_name_of_a_large_table_expires_at_its_time)
+CASE("R3: large table");
+
+TEST(each_name_of_a_large_table_expires_at_its_time)
 {
     enum { COUNT = 3 * STATION_SLICES, SPREAD_S = 7 };
     struct name_register *names = &agent.stations.names;
@@ -744,9 +786,10 @@ START_TEST(each_name_of_a_large_table_expires_at_its_time)
     }
     free(names->entries);
 }
-END_TEST
 
-START_TEST(search_for_changes_skips_most_of_a_large_table)
+CASE("changes");
+
+TEST(search_for_changes_skips_most_of_a_large_table)
 {
     enum { COUNT = 3000, CHANGED = 2000 };
     struct name_register *names = &agent.stations.names;
@@ -764,7 +807,8 @@ START_TEST(search_for_changes_skips_most_of_a_large_table)
     ck_assert_uint_eq(register_skip_unchanged(names, CHANGED, version), CHANGED);
     free(names->entries);
 }
-END_TEST
+
+CASE("R18: retained");
 
 // Returns the absence of a device that has left, whose agent restarts, and that then shows itself.
 static const struct absence *return_after_restart(int pause_s, struct station_message evidence)
@@ -790,38 +834,42 @@ static void expect_unknown_return(const struct absence *absence)
     ck_assert_uint_eq(agent.memory[0].row.absent_s, 0);
 }
 
-START_TEST(retained_word_dates_no_return)
+TEST(retained_word_dates_no_return)
 {
     expect_unknown_return(
         return_after_restart(0, (struct station_message){NAME_ONLINE, .is_old = true}));
 }
-END_TEST
 
-START_TEST(later_report_of_a_connection_dates_no_return)
+CASE("R18: later report");
+
+TEST(later_report_of_a_connection_dates_no_return)
 {
     expect_unknown_return(return_after_restart(
         50, (struct station_message){NAME_ONLINE, .for_s = 60, .is_later = true}));
 }
-END_TEST
 
-START_TEST(first_report_of_a_connection_dates_the_return)
+CASE("R18: first report");
+
+TEST(first_report_of_a_connection_dates_the_return)
 {
     const struct absence *absence =
         return_after_restart(50, (struct station_message){NAME_ONLINE, .for_s = 60});
     ck_assert_int_eq(absence->missing_ms / MS_PER_S, 2 + 10 + 50);
     ck_assert_uint_eq(absence->absent_s, LEAVE_AFTER_S + 2 + 10 + 50);
 }
-END_TEST
 
-START_TEST(any_report_dates_the_return_after_two_silent_periods)
+CASE("R18: silence");
+
+TEST(any_report_dates_the_return_after_two_silent_periods)
 {
     const struct absence *absence = return_after_restart(
         150, (struct station_message){NAME_ONLINE, .for_s = 60, .is_later = true});
     ck_assert_uint_eq(absence->absent_s, LEAVE_AFTER_S + 2 + 10 + 150);
 }
-END_TEST
 
-START_TEST(any_report_dates_a_return_without_an_interruption)
+CASE("R18: no interruption");
+
+TEST(any_report_dates_a_return_without_an_interruption)
 {
     SAY(NAME_ONLINE, .for_s = 600);
     run(1);
@@ -831,9 +879,10 @@ START_TEST(any_report_dates_a_return_without_an_interruption)
     run(1);
     ck_assert_uint_eq(agent.memory[0].row.absent_s, 100);
 }
-END_TEST
 
-START_TEST(shared_timeout_is_at_most_a_grace)
+CASE("R7: shared timeout");
+
+TEST(shared_timeout_is_at_most_a_grace)
 {
     const struct register_row row = {.serial = 1, .state = NAME_ONLINE, .for_s = 110};
     const struct register_memo memo = {
@@ -842,72 +891,4 @@ START_TEST(shared_timeout_is_at_most_a_grace)
     station_publisher_merge(&agent.publisher, station_publisher_admit(&agent.publisher, "x", &row),
                             &(struct station_header){.is_old = true}, &row, &memo);
     expect_leave_after(120 + 242 + LEAVE_AFTER_S);
-}
-END_TEST
-
-static void add_case(Suite *suite, const char *name, const TTest *test)
-{
-    TCase *tests = tcase_create(name);
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_add_test(tests, test);
-    suite_add_tcase(suite, tests);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("evidence");
-    add_case(suite, "R1: stall", will_outlasts_a_stall);
-    add_case(suite, "R1: late probe", late_probe_ends_no_will_that_an_unread_report_cancels);
-    add_case(suite, "R1: dropped", dropped_messages_cancel_a_will);
-    add_case(suite, "R1: backlog", backlog_delays_no_join_and_cancels_no_will);
-    add_case(suite, "R4: fresh", old_evidence_overrides_no_fresh_will);
-    add_case(suite, "R4: old", old_row_introduces_a_name_and_starts_its_timeout);
-    add_case(suite, "R4: stored", old_row_does_not_undo_a_stored_event_that_was_just_published);
-    add_case(suite, "R4: hooks", hooks_get_no_old_leave_of_a_station_that_has_just_reported);
-    add_case(suite, "R5: unknown", retained_will_of_an_unknown_name_counts_at_once);
-    add_case(suite, "R5: word", retained_word_counts_if_it_differs);
-    add_case(suite, "R5: same will", retained_will_counts_as_soon_if_it_was_pending);
-    add_case(suite, "R5: telemetry", retained_will_does_not_count_again_after_telemetry);
-    add_case(suite, "R5: ended", retained_word_revives_no_expired_or_forgotten_name);
-    add_case(suite, "R5: bridge", replay_of_a_bridge_revives_nothing_in_either_order);
-    add_case(suite, "R5: sleep", word_of_sleep_keeps_the_timeout_of_the_readings);
-    add_case(suite, "R6: member", state_of_a_member_that_has_returned_is_not_repeated);
-    add_case(suite, "R6: broker", outdated_online_of_the_broker_is_corrected_after_leave_after);
-    add_case(suite, "R6: restored", correction_also_waits_while_a_restored_device_stays_silent);
-    add_case(suite, "R7: due time", sleeper_keeps_its_due_time);
-    add_case(suite, "R7: last sleep", station_may_have_fallen_asleep_unheard);
-    add_case(suite, "R7: one absence", one_planned_absence_delays_no_later_leave);
-    add_case(suite, "R7: second sleep", second_sleep_is_regular_however_long_the_station_was_awake);
-    add_case(suite, "R7: session", will_of_another_session_waits_for_the_promise);
-    add_case(suite, "R8: identifier", same_file_and_clock_give_another_identifier);
-    add_case(suite, "R4: overdue report", leave_just_before_the_own_timeout_is_accepted);
-    add_case(suite, "R4: valid report", leave_despite_a_valid_report_is_corrected);
-    add_case(suite, "R8: sleeper", row_of_a_sleeper_keeps_the_identifier_of_its_join);
-    add_case(suite, "R10: state topic", restless_sleeper_changes_its_state_every_two_seconds);
-    add_case(suite, "R12: pace", failure_halves_the_batch_and_doubles_the_pause);
-    add_case(suite, "R13: stuck events", refused_events_stop_neither_rows_nor_states);
-    add_case(suite, "R5: pending will", replay_of_a_bridge_cancels_no_pending_will);
-    add_case(suite, "R5: overrun", retained_word_counts_after_an_overrun);
-    add_case(suite, "R16: alive", restored_station_joins_again_with_its_next_report);
-    add_case(suite, "R16: dead", restored_station_that_is_dead_is_never_called_online);
-    add_case(suite, "R16: sleeper", restored_sleeper_gets_its_state_before_it_wakes);
-    add_case(suite, "R16: confirmed", restored_row_that_the_broker_confirms_is_not_repeated);
-    add_case(suite, "R16: new agent",
-             new_agent_announces_an_offline_state_after_two_missed_reports);
-    add_case(suite, "R7: shared timeout", shared_timeout_is_at_most_a_grace);
-    add_case(suite, "R18: retained", retained_word_dates_no_return);
-    add_case(suite, "R18: later report", later_report_of_a_connection_dates_no_return);
-    add_case(suite, "R18: first report", first_report_of_a_connection_dates_the_return);
-    add_case(suite, "R18: silence", any_report_dates_the_return_after_two_silent_periods);
-    add_case(suite, "R18: no interruption", any_report_dates_a_return_without_an_interruption);
-    add_case(suite, "R20: late report", late_report_and_will_make_no_clone_and_no_leave);
-    add_case(suite, "R20: clones", sessions_that_alternate_without_a_will_are_clones);
-    add_case(suite, "R3: large table", each_name_of_a_large_table_expires_at_its_time);
-    add_case(suite, "changes", search_for_changes_skips_most_of_a_large_table);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

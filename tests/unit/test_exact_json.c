@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Doubles in JSON text are exact and short, and nothing else in the text changes.
 #include "base/format/exact_json.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <math.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+
+CASE("exact_json");
 
 static const char *const texts[] = {
     "0.1",
@@ -25,7 +27,7 @@ static const char *const texts[] = {
     "[\"\\\\\", 0.1, \"\\\"0.10000000000000001\\u0000\"]",
 };
 
-START_TEST(text_is_written_as_it_was_read)
+TEST(text_is_written_as_it_was_read, .loops = sizeof texts / sizeof *texts)
 {
     char text[100];
     size_t len = strlen(texts[_i]);
@@ -35,9 +37,8 @@ START_TEST(text_is_written_as_it_was_read)
     ck_assert_int_eq(exact_json_write(json, 0, text, len), -1);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(doubles_of_every_magnitude_keep_their_bits)
+TEST(doubles_of_every_magnitude_keep_their_bits)
 {
     uint64_t bits = 1, read_bits;
     for (int i = 0; i < 2000; i++) {
@@ -55,27 +56,10 @@ START_TEST(doubles_of_every_magnitude_keep_their_bits)
         }
     }
 }
-END_TEST
 
-START_TEST(a_missing_value_is_a_failure)
+TEST(a_missing_value_is_a_failure)
 {
     char text[8];
     ck_assert_ptr_null(exact_json_dumps(NULL, 0));
     ck_assert_int_eq(exact_json_write(NULL, 0, text, sizeof text), -1);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("exact_json");
-    TCase *tests = tcase_create("exact_json");
-    tcase_add_loop_test(tests, text_is_written_as_it_was_read, 0, sizeof texts / sizeof *texts);
-    tcase_add_test(tests, doubles_of_every_magnitude_keep_their_bits);
-    tcase_add_test(tests, a_missing_value_is_a_failure);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

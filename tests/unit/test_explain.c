@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Why a node has its present role: what a step does becomes a sentence, and routine pushes out
 // nothing of importance.
+#include "harness/test.h"
 #include "lib/group/explain.h"
 
-#include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static struct explain_log why;
@@ -60,7 +59,10 @@ static void lose(int seconds, const char *who, enum member_reason reason)
                (struct event){.type = EVENT_LEAVE, .who = name_of(who), .member_reason = reason});
 }
 
-START_TEST(a_take_over_is_told_in_its_order)
+FIXTURE(.set_up = set_up);
+CASE("reasons");
+
+TEST(a_take_over_is_told_in_its_order)
 {
     take_turn_of(1, "gw-01");
     lose(2, "gw-01", MEMBER_LOST);
@@ -72,7 +74,6 @@ START_TEST(a_take_over_is_told_in_its_order)
                              "leads unless a node with priority sends one within 1.5 s\n"
                              "4: this node has the turn -> it leads for the next 8.0 s\n");
 }
-END_TEST
 
 // H2: when the turn of one that has gone is free.
 static const struct {
@@ -88,26 +89,24 @@ static const struct {
     {TAKEOVER_AT_ONCE, MEMBER_LOST, "b", "-> it is no longer a member\n"},
 };
 
-START_TEST(the_turn_of_one_that_has_gone_is_free)
+TEST(the_turn_of_one_that_has_gone_is_free, .loops = sizeof gone / sizeof *gone)
 {
     why.takeover = gone[_i].takeover;
     take_turn_of(1, "a");
     lose(2, gone[_i].who, gone[_i].reason);
     ck_assert_msg(strstr(tell(), gone[_i].sentence) != NULL, "%s", told);
 }
-END_TEST
 
 // A turn begins with a beacon, and is told a gap later; its node may be lost in between.
-START_TEST(the_turn_of_one_that_has_just_spoken_is_free_too)
+TEST(the_turn_of_one_that_has_just_spoken_is_free_too)
 {
     take_turn_of(1, "a");
     begin_turn_of(9, "b");
     lose(9, "b", MEMBER_LOST);
     ck_assert_msg(strstr(tell(), "b lost its connection -> its turn is free") != NULL, "%s", told);
 }
-END_TEST
 
-START_TEST(turns_push_out_nothing_but_turns)
+TEST(turns_push_out_nothing_but_turns)
 {
     lose(1, "gw-09", MEMBER_LEFT);
     for (int turn = 2; turn < 100; turn++) {
@@ -118,9 +117,8 @@ START_TEST(turns_push_out_nothing_but_turns)
     ck_assert_ptr_nonnull(strstr(told, "\n94: "));
     ck_assert_ptr_null(strstr(told, "\n93: "));
 }
-END_TEST
 
-START_TEST(a_steady_leader_is_told_once)
+TEST(a_steady_leader_is_told_once)
 {
     take_event(1, (struct event){.type = EVENT_STEADY_PING, .who = name_of("a")});
     take_event(2, (struct event){.type = EVENT_STEADY_PING, .who = name_of("a")});
@@ -133,10 +131,9 @@ START_TEST(a_steady_leader_is_told_once)
                              "5: the link is down -> this node is no longer the steady leader\n"
                              "6: this node holds the lease -> it is the steady leader\n");
 }
-END_TEST
 
 // Whatever happens there is a sentence for it, or nothing.
-START_TEST(each_note_is_a_fact_and_a_decision)
+TEST(each_note_is_a_fact_and_a_decision)
 {
     for (int note = 0; note <= NOTE_VIEW_NO_CANDIDATE; note++) {
         set_up();
@@ -145,25 +142,4 @@ START_TEST(each_note_is_a_fact_and_a_decision)
         ck_assert_msg(*tell() == '\0' || strstr(told, " -> ") != NULL, "%s", told);
         ck_assert_ptr_null(strchr(told, '?'));
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("why");
-    TCase *tests = tcase_create("reasons");
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_add_test(tests, a_take_over_is_told_in_its_order);
-    tcase_add_loop_test(tests, the_turn_of_one_that_has_gone_is_free, 0,
-                        sizeof gone / sizeof *gone);
-    tcase_add_test(tests, the_turn_of_one_that_has_just_spoken_is_free_too);
-    tcase_add_test(tests, turns_push_out_nothing_but_turns);
-    tcase_add_test(tests, a_steady_leader_is_told_once);
-    tcase_add_test(tests, each_note_is_a_fact_and_a_decision);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,8 +2,8 @@
 // Tests presence: hints and what they change (H1), the process that a hint speaks of (H1), the
 // events (H4), the good-bye (J2), and nodes that are forgotten although a transport knows of them
 // (H4).
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
 #include <stdio.h>
@@ -61,6 +61,9 @@ static double beacon_by(double until)
 
 // --- H1: hints ---------------------------------------------------------------------------------
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("H1: hints");
+
 // m is at place 2 of the line, k and n are before it.
 static const struct {
     const char *gone;
@@ -71,7 +74,7 @@ static const struct {
     {"kn", 10.5}, // cycle - gap
 };
 
-START_TEST(h1_who_is_gone_has_no_place_in_the_line)
+TEST(h1_who_is_gone_has_no_place_in_the_line, .loops = COUNT(lines))
 {
     join(s, "hkn", hear_ping, 0, "h m k n");
     at(s, 4);
@@ -80,9 +83,8 @@ START_TEST(h1_who_is_gone_has_no_place_in_the_line)
     }
     ck_speaks_at(lines[_i].at);
 }
-END_TEST
 
-START_TEST(h1_who_is_back_has_its_place_again)
+TEST(h1_who_is_back_has_its_place_again)
 {
     join(s, "hk", hear_ping, 0, "h m k");
     gone(s, "k");
@@ -90,7 +92,6 @@ START_TEST(h1_who_is_back_has_its_place_again)
     here(s, "k", 5);
     ck_speaks_at(14.25);
 }
-END_TEST
 
 // z would be expected before m, which stands on the ring's end.
 static const struct {
@@ -98,7 +99,7 @@ static const struct {
     double at;
 } expected[] = {{false, false, 14.25}, {true, false, 10.5}, {false, true, 10.5}};
 
-START_TEST(h1_who_is_gone_is_not_expected)
+TEST(h1_who_is_gone_is_not_expected, .loops = COUNT(expected))
 {
     at(s, 1);
     link_up(s);
@@ -115,9 +116,8 @@ START_TEST(h1_who_is_gone_is_not_expected)
     }
     ck_speaks_at(expected[_i].at);
 }
-END_TEST
 
-START_TEST(h1_nor_are_those_behind_it_kept_waiting)
+TEST(h1_nor_are_those_behind_it_kept_waiting)
 {
     at(s, 1);
     link_up(s);
@@ -130,7 +130,6 @@ START_TEST(h1_nor_are_those_behind_it_kept_waiting)
     hear_ping(s, 0, "a");
     ck_speaks_at(10.5);
 }
-END_TEST
 
 // x is heard at 7, and m, which spoke at 4.75 and 13.08, goes on early only when it is alone.
 static const struct {
@@ -138,7 +137,7 @@ static const struct {
     double at;
 } alone[] = {{false, 27.13}, {true, 21.41}};
 
-START_TEST(h1_who_is_gone_does_not_keep_a_node_from_being_alone)
+TEST(h1_who_is_gone_does_not_keep_a_node_from_being_alone, .loops = COUNT(alone))
 {
     alone_at(7);
     hear_vers(s, "x", 5);
@@ -150,18 +149,16 @@ START_TEST(h1_who_is_gone_does_not_keep_a_node_from_being_alone)
     forget(s);
     ck_speaks_at(alone[_i].at);
 }
-END_TEST
 
 // A slot that nobody opens is noticed by its missing beacon.
-START_TEST(h1_without_a_hint_all_is_as_ever)
+TEST(h1_without_a_hint_all_is_as_ever)
 {
     join(s, "hk", hear_ping, 0, "h m k");
     ck_speaks_at(14.25);
 }
-END_TEST
 
 // The hint comes when k has followed h already.
-START_TEST(h1_a_hint_about_a_former_head_hands_nothing_over)
+TEST(h1_a_hint_about_a_former_head_hands_nothing_over)
 {
     join(s, "hk", hear_ping, 0, "h m k");
     script_show_members(s);
@@ -174,9 +171,8 @@ START_TEST(h1_a_hint_about_a_former_head_hands_nothing_over)
     at(s, 8);
     expect(s, "6.000 leave h lost\n");
 }
-END_TEST
 
-START_TEST(h1_of_one_that_nobody_has_heard_of_it_is_nothing)
+TEST(h1_of_one_that_nobody_has_heard_of_it_is_nothing)
 {
     follows_h(4);
     script_show_members(s);
@@ -187,9 +183,10 @@ START_TEST(h1_of_one_that_nobody_has_heard_of_it_is_nothing)
     at(s, 10);
     expect(s, "");
 }
-END_TEST
 
 // --- H1: of which process ----------------------------------------------------------------------
+
+CASE("H1: of which process");
 
 static void it_says_who_it_is(void)
 {
@@ -221,7 +218,7 @@ static const struct {
 };
 
 // h is known by its nonce 5 at first.
-START_TEST(h1_a_hint_about_another_process_is_dropped)
+TEST(h1_a_hint_about_another_process_is_dropped, .loops = COUNT(processes))
 {
     follows_h(3);
     script_show_members(s);
@@ -233,9 +230,8 @@ START_TEST(h1_a_hint_about_another_process_is_dropped)
     ck_assert_double_eq(beacon_by(5.1), 0); // it was in that step, or is not at all
     ck_assert_double_eq_tol(beacon_by(12), processes[_i].counts ? 0 : 10.5, 0.0005);
 }
-END_TEST
 
-START_TEST(h1_so_is_the_good_bye_of_another)
+TEST(h1_so_is_the_good_bye_of_another, .loops = COUNT(processes))
 {
     follows_h(3);
     script_show_members(s);
@@ -246,9 +242,8 @@ START_TEST(h1_so_is_the_good_bye_of_another)
     bool counts = processes[_i].counts && processes[_i].gone != 0; // M1: a set and nothing else
     ck_assert(has_line(transcript(s), "leave h left") == counts);
 }
-END_TEST
 
-START_TEST(h1_of_a_python_node_every_hint_counts)
+TEST(h1_of_a_python_node_every_hint_counts)
 {
     join(s, "k", hear_ping, 0, "h k m");
     hear_init(s, "h");
@@ -258,7 +253,6 @@ START_TEST(h1_of_a_python_node_every_hint_counts)
     gone_process(s, "h", 6);
     expect(s, "9.500 leave h lost\n");
 }
-END_TEST
 
 // Its `vers` is on the way before it has gone, and counts as in flight (H1); that of the process
 // that comes in its place does not.
@@ -267,7 +261,7 @@ static const struct {
     const char *said;
 } in_flight[] = {{5, ""}, {6, "4.500 join k returned\n"}};
 
-START_TEST(h1_a_process_that_comes_in_its_place_is_there)
+TEST(h1_a_process_that_comes_in_its_place_is_there, .loops = COUNT(in_flight))
 {
     follows_h(4);
     script_show_members(s);
@@ -277,9 +271,10 @@ START_TEST(h1_a_process_that_comes_in_its_place_is_there)
     hear_vers(s, "k", in_flight[_i].nonce);
     expect(s, in_flight[_i].said);
 }
-END_TEST
 
 // --- H4: members -------------------------------------------------------------------------------
+
+CASE("H4: members");
 
 static void hear_its_vers(void)
 {
@@ -331,16 +326,15 @@ static const struct {
     {hear_its_good_bye, false},    {be_told_that_it_is_gone, false},
 };
 
-START_TEST(h4_a_member_is_who_was_heard_or_hinted_of)
+TEST(h4_a_member_is_who_was_heard_or_hinted_of, .loops = COUNT(ways_in))
 {
     alone_at(7);
     ways_in[_i].know();
     const char *text = transcript(s);
     ck_assert_msg(has_line(text, "join x new") == ways_in[_i].joins, "%s", text);
 }
-END_TEST
 
-START_TEST(h4_it_joins_once)
+TEST(h4_it_joins_once)
 {
     alone_at(7);
     hear_vers(s, "x", 5);
@@ -349,7 +343,6 @@ START_TEST(h4_it_joins_once)
     here(s, "x", 5);
     expect(s, "");
 }
-END_TEST
 
 static const struct {
     void (*go)(void);
@@ -359,7 +352,7 @@ static const struct {
     {be_told_that_it_is_gone, "9.000 leave x lost\n"},
 };
 
-START_TEST(h4_it_leaves_for_a_reason_once_and_may_return)
+TEST(h4_it_leaves_for_a_reason_once_and_may_return, .loops = COUNT(ways_out))
 {
     alone_at(7);
     hear_vers(s, "x", 5);
@@ -374,7 +367,6 @@ START_TEST(h4_it_leaves_for_a_reason_once_and_may_return)
     here(s, "x", 5);
     expect(s, "10.500 join x returned\n");
 }
-END_TEST
 
 // b enters, and from then on z is expected in every other slot.
 static void let_z_be_silent(int hints)
@@ -411,16 +403,16 @@ static const struct {
 } hinted_of[] = {
     {0, false, true}, {1, false, false}, {1, true, true}, {2, false, false}, {2, true, true}};
 
-START_TEST(h4_who_was_expected_twice_in_vain_expires_unless_a_transport_knows_of_it)
+TEST(h4_who_was_expected_twice_in_vain_expires_unless_a_transport_knows_of_it,
+     .loops = COUNT(hinted_of))
 {
     script_config(s)->lingers = hinted_of[_i].lingers;
     let_z_be_silent(hinted_of[_i].hints);
     ck_assert(has_line(transcript(s), "leave z expired") == hinted_of[_i].leaves);
 }
-END_TEST
 
 // Ignoring the message as in flight would make x take m for one-way (F6).
-START_TEST(h4_a_member_that_a_lone_node_expired_returns_at_once)
+TEST(h4_a_member_that_a_lone_node_expired_returns_at_once)
 {
     script_config(s)->has_roster = true;
     script_show_members(s);
@@ -434,16 +426,14 @@ START_TEST(h4_a_member_that_a_lone_node_expired_returns_at_once)
     hear_vers(s, "x", 5);
     expect_line(s, "join x returned");
 }
-END_TEST
 
-START_TEST(h4_who_has_expired_returns_when_it_is_heard)
+TEST(h4_who_has_expired_returns_when_it_is_heard)
 {
     let_z_be_silent(0);
     forget(s);
     hear_vers(s, "z", 5);
     expect_line(s, "join z returned");
 }
-END_TEST
 
 static void hear_that_it_cannot_lead(void)
 {
@@ -456,7 +446,7 @@ static const struct {
     bool leaves;
 } forgotten[] = {{hear_that_it_cannot_lead, true}, {be_hinted_of, false}};
 
-START_TEST(h4_so_does_who_is_forgotten)
+TEST(h4_so_does_who_is_forgotten, .loops = COUNT(forgotten))
 {
     alone_at(7);
     forgotten[_i].know();
@@ -465,12 +455,13 @@ START_TEST(h4_so_does_who_is_forgotten)
     at(s, 7 + 41 * 13.75 + 10);
     ck_assert(has_line(transcript(s), "leave x expired") == forgotten[_i].leaves);
 }
-END_TEST
 
 // --- H4: who is remembered ----------------------------------------------------------------------
 
+CASE("H4: who is remembered");
+
 // For as long as the transport knows of it.
-START_TEST(h4_who_is_hinted_of_is_not_forgotten)
+TEST(h4_who_is_hinted_of_is_not_forgotten)
 {
     alone_at(7);
     here(s, "x", 5);
@@ -483,11 +474,12 @@ START_TEST(h4_who_is_hinted_of_is_not_forgotten)
     at(s, 4000.1);
     expect_line(s, "join x new"); // forgotten meanwhile
 }
-END_TEST
 
 // --- J2: the good-bye --------------------------------------------------------------------------
 
-START_TEST(j2_a_node_that_ends_says_so)
+CASE("J2: the good-bye");
+
+TEST(j2_a_node_that_ends_says_so)
 {
     alone_at(7);
     stop(s);
@@ -495,7 +487,6 @@ START_TEST(j2_a_node_that_ends_says_so)
               "7.000 > vers left\n");
     ck_assert(!sent_ready(s));
 }
-END_TEST
 
 static void listen(void)
 {
@@ -542,7 +533,7 @@ static const struct {
     {be_stopped, false},   {never_have_had_a_link, false},
 };
 
-START_TEST(j2_whoever_has_a_link_and_a_name_does)
+TEST(j2_whoever_has_a_link_and_a_name_does, .loops = COUNT(endings))
 {
     endings[_i].be();
     forget(s);
@@ -551,10 +542,9 @@ START_TEST(j2_whoever_has_a_link_and_a_name_does)
     at(s, 100);
     expect(s, "");
 }
-END_TEST
 
 // J5: its nonce tells it apart from my own.
-START_TEST(j2_the_good_bye_of_a_rival_is_not_mine)
+TEST(j2_the_good_bye_of_a_rival_is_not_mine)
 {
     alone_at(7);
     hear_left(s, "m", 2000);
@@ -564,14 +554,13 @@ START_TEST(j2_the_good_bye_of_a_rival_is_not_mine)
               "7.000 > vers\n");
     ck_assert(is_tagged(s));
 }
-END_TEST
-
-// --- The suite ----------------------------------------------------------------------------------
 
 // --- Nodes of older rules ----------------------------------------------------------------------
 
+CASE("O1: unsupported releases");
+
 // Release 0.2.0 sends version 3, and earlier ones less or none.
-START_TEST(o1_old_release_is_logged_once)
+TEST(o1_old_release_is_logged_once, .loops = 4)
 {
     const uint32_t rules = (uint32_t)_i;
     alone_at(8);
@@ -584,81 +573,4 @@ START_TEST(o1_old_release_is_logged_once)
     hear_vers(s, "o", 7); // upgraded, and then downgraded
     hear_older(s, "o", rules);
     expect(s, "8.000   O1: o\n");
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_h1_hints(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H1: hints");
-    tcase_add_loop_test(tcase, h1_who_is_gone_has_no_place_in_the_line, 0, COUNT(lines));
-    tcase_add_test(tcase, h1_who_is_back_has_its_place_again);
-    tcase_add_loop_test(tcase, h1_who_is_gone_is_not_expected, 0, COUNT(expected));
-    tcase_add_test(tcase, h1_nor_are_those_behind_it_kept_waiting);
-    tcase_add_loop_test(tcase, h1_who_is_gone_does_not_keep_a_node_from_being_alone, 0,
-                        COUNT(alone));
-    tcase_add_test(tcase, h1_without_a_hint_all_is_as_ever);
-    tcase_add_test(tcase, h1_a_hint_about_a_former_head_hands_nothing_over);
-    tcase_add_test(tcase, h1_of_one_that_nobody_has_heard_of_it_is_nothing);
-}
-
-static void add_h2_of_which_process(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H1: of which process");
-    tcase_add_loop_test(tcase, h1_a_hint_about_another_process_is_dropped, 0, COUNT(processes));
-    tcase_add_loop_test(tcase, h1_so_is_the_good_bye_of_another, 0, COUNT(processes));
-    tcase_add_test(tcase, h1_of_a_python_node_every_hint_counts);
-    tcase_add_loop_test(tcase, h1_a_process_that_comes_in_its_place_is_there, 0, COUNT(in_flight));
-}
-
-static void add_h9_members(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H4: members");
-    tcase_add_loop_test(tcase, h4_a_member_is_who_was_heard_or_hinted_of, 0, COUNT(ways_in));
-    tcase_add_test(tcase, h4_it_joins_once);
-    tcase_add_loop_test(tcase, h4_it_leaves_for_a_reason_once_and_may_return, 0, COUNT(ways_out));
-    tcase_add_loop_test(tcase,
-                        h4_who_was_expected_twice_in_vain_expires_unless_a_transport_knows_of_it, 0,
-                        COUNT(hinted_of));
-    tcase_add_test(tcase, h4_a_member_that_a_lone_node_expired_returns_at_once);
-    tcase_add_test(tcase, h4_who_has_expired_returns_when_it_is_heard);
-    tcase_add_loop_test(tcase, h4_so_does_who_is_forgotten, 0, COUNT(forgotten));
-}
-
-static void add_j6_who_is_remembered(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H4: who is remembered");
-    tcase_add_test(tcase, h4_who_is_hinted_of_is_not_forgotten);
-}
-
-static void add_j7_the_good_bye(Suite *suite)
-{
-    TCase *rules = add_case(suite, "O1: unsupported releases");
-    tcase_add_loop_test(rules, o1_old_release_is_logged_once, 0, 4);
-    TCase *tcase = add_case(suite, "J2: the good-bye");
-    tcase_add_test(tcase, j2_a_node_that_ends_says_so);
-    tcase_add_loop_test(tcase, j2_whoever_has_a_link_and_a_name_does, 0, COUNT(endings));
-    tcase_add_test(tcase, j2_the_good_bye_of_a_rival_is_not_mine);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("presence");
-    add_h1_hints(suite);
-    add_h2_of_which_process(suite);
-    add_h9_members(suite);
-    add_j6_who_is_remembered(suite);
-    add_j7_the_good_bye(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
