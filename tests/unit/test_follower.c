@@ -3,12 +3,11 @@
 #include "asyncactor/follow.h"
 #include "base/util/hash.h"
 #include "base/util/time_units.h"
+#include "harness/test.h"
 #include "lib/follow/follow_text.h"
 
-#include <check.h>
 #include <semaphore.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define EXPECT(text)                  \
@@ -134,7 +133,10 @@ static void reconnect(void)
     EXPECT("disconnected;partial;");
 }
 
-START_TEST(each_change_is_one_call)
+FIXTURE(.set_up = set_up, .timeout_s = 60);
+CASE("follower");
+
+TEST(each_change_is_one_call)
 {
     read_two_names();
     state(LIVE, "a", NAME_ONLINE, 6);
@@ -144,9 +146,8 @@ START_TEST(each_change_is_one_call)
     pass_s(100);
     EXPECT("a asleep;s forgotten;");
 }
-END_TEST
 
-START_TEST(own_outage_is_caught_up)
+TEST(own_outage_is_caught_up)
 {
     read_two_names();
     reconnect();
@@ -155,9 +156,8 @@ START_TEST(own_outage_is_caught_up)
     pass_s(1);
     EXPECT("a offline;s forgotten;complete;");
 }
-END_TEST
 
-START_TEST(empty_broker_forgets_nobody)
+TEST(empty_broker_forgets_nobody)
 {
     read_two_names();
     reconnect();
@@ -169,9 +169,8 @@ START_TEST(empty_broker_forgets_nobody)
     state(LIVE, "s", NAME_OFFLINE, 5);
     EXPECT("partial;complete;");
 }
-END_TEST
 
-START_TEST(older_retained_state_waits_for_an_agent)
+TEST(older_retained_state_waits_for_an_agent, .loops = 2)
 {
     read_two_names();
     reconnect();
@@ -187,9 +186,8 @@ START_TEST(older_retained_state_waits_for_an_agent)
     pass_s(175);
     EXPECT(_i == 0 ? "complete;" : "s online;complete;");
 }
-END_TEST
 
-START_TEST(summary_expires_and_a_live_one_needs_no_clock)
+TEST(summary_expires_and_a_live_one_needs_no_clock)
 {
     summary(RETAINED, 0, 0, 170);
     pass_s(9);
@@ -202,9 +200,8 @@ START_TEST(summary_expires_and_a_live_one_needs_no_clock)
     feed(FOLLOWER_INPUT_SUMMARY);
     EXPECT("lacks renewal;unvouched;");
 }
-END_TEST
 
-START_TEST(stopped_writer_vouches_only_for_a_handover)
+TEST(stopped_writer_vouches_only_for_a_handover, .loops = 2)
 {
     read_two_names();
     state(LIVE, "writer", NAME_OFFLINE, 6);
@@ -216,9 +213,8 @@ START_TEST(stopped_writer_vouches_only_for_a_handover)
     pass_s(2);
     EXPECT(_i == 1 ? "" : "lacks renewal;unvouched;");
 }
-END_TEST
 
-START_TEST(summary_of_a_stopped_writer_is_not_read_again)
+TEST(summary_of_a_stopped_writer_is_not_read_again, .loops = 2)
 {
     if (_i == 0) {
         summary(RETAINED, 1, 0, 0);
@@ -230,18 +226,16 @@ START_TEST(summary_of_a_stopped_writer_is_not_read_again)
     pass_s(100);
     EXPECT("writer offline;lacks renewal;unvouched;");
 }
-END_TEST
 
-START_TEST(summary_expires_between_two_readings)
+TEST(summary_expires_between_two_readings)
 {
     follower.reread_ns = now_ns + 900 * NS_PER_S;
     summary(LIVE, 1, 0, 0);
     pass_s(181);
     EXPECT("lacks states;lacks renewal;unvouched;");
 }
-END_TEST
 
-START_TEST(agent_without_stations_does_not_vouch_for_them)
+TEST(agent_without_stations_does_not_vouch_for_them)
 {
     read_two_names();
     reconnect();
@@ -250,18 +244,16 @@ START_TEST(agent_without_stations_does_not_vouch_for_them)
     summary(LIVE, 1, 0, 0);
     EXPECT("lacks stations;unvouched;");
 }
-END_TEST
 
-START_TEST(broker_without_retained_wildcards_is_named)
+TEST(broker_without_retained_wildcards_is_named)
 {
     summary(RETAINED, 2, 0, 0);
     state(LIVE, "a", NAME_ONLINE, 5);
     pass_s(100);
     EXPECT("a online;lacks retained;");
 }
-END_TEST
 
-START_TEST(lost_messages_are_read_again_with_pauses)
+TEST(lost_messages_are_read_again_with_pauses)
 {
     read_two_names();
     summary(LIVE, 0, 2, 0);
@@ -274,9 +266,8 @@ START_TEST(lost_messages_are_read_again_with_pauses)
     pass_s(10);
     EXPECT("reconnect;");
 }
-END_TEST
 
-START_TEST(surplus_topics_do_not_complete_the_list_early)
+TEST(surplus_topics_do_not_complete_the_list_early)
 {
     summary(RETAINED, 1, 0, 0);
     pass_s(1);
@@ -286,7 +277,6 @@ START_TEST(surplus_topics_do_not_complete_the_list_early)
     pass_s(2);
     EXPECT("complete;");
 }
-END_TEST
 
 // --- Random changes and outages ------------------------------------------------------------------
 
@@ -303,7 +293,7 @@ static void send_all(const enum name_state *truth, bool with_states)
     summary(with_states ? RETAINED : LIVE, joined, offline, 0);
 }
 
-START_TEST(complete_copy_equals_the_topics)
+TEST(complete_copy_equals_the_topics)
 {
     enum name_state truth[NAMES] = {0};
     int completions = 0;
@@ -333,11 +323,10 @@ START_TEST(complete_copy_equals_the_topics)
     }
     ck_assert_int_gt(completions, 30000);
 }
-END_TEST
 
 // --- Payloads and arguments ----------------------------------------------------------------------
 
-START_TEST(payloads_are_parsed_or_refused)
+TEST(payloads_are_parsed_or_refused)
 {
     static const char *const bad[] = {"online",
                                       "[]",
@@ -360,7 +349,6 @@ START_TEST(payloads_are_parsed_or_refused)
         ck_assert(!follow_parse_summary(bad[i], strlen(bad[i]), &counts));
     }
 }
-END_TEST
 
 static void note_log(void *context, enum actor_log_level level, const char *line)
 {
@@ -368,7 +356,7 @@ static void note_log(void *context, enum actor_log_level level, const char *line
     note(line, "");
 }
 
-START_TEST(bad_argument_is_logged)
+TEST(bad_argument_is_logged, .loops = 4)
 {
     static const char *const rows[][4] = {{NULL, "g", NULL, "url"},
                                           {"local:", "g", NULL, "broker"},
@@ -379,7 +367,6 @@ START_TEST(bad_argument_is_logged)
     ck_assert_msg(strstr(seen, rows[_i][3]) != NULL, "%s", seen);
     ck_assert_int_eq(actor_unfollow(NULL), ACTOR_OK);
 }
-END_TEST
 
 #ifdef HAVE_MQTT
 static struct actor_follower *self;
@@ -393,7 +380,7 @@ static void unfollow_in_callback(void *result, enum actor_list_status status)
 }
 
 // The missing file fails the attempt before it connects. The bad prefix lies beyond the size.
-START_TEST(unfollowing_in_a_callback_needs_a_second_call)
+TEST(unfollowing_in_a_callback_needs_a_second_call)
 {
     int result = ACTOR_OK;
     const struct actor_follow_callbacks callbacks = {
@@ -409,37 +396,4 @@ START_TEST(unfollowing_in_a_callback_needs_a_second_call)
     ck_assert_int_eq(actor_unfollow(self), ACTOR_OK);
     ck_assert_msg(strstr(seen, "/nonexistent") != NULL, "%s", seen);
 }
-END_TEST
 #endif
-
-int main(void)
-{
-    Suite *suite = suite_create("follower");
-    TCase *tests = tcase_create("follower");
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_add_test(tests, each_change_is_one_call);
-    tcase_add_test(tests, own_outage_is_caught_up);
-    tcase_add_test(tests, empty_broker_forgets_nobody);
-    tcase_add_loop_test(tests, older_retained_state_waits_for_an_agent, 0, 2);
-    tcase_add_test(tests, summary_expires_and_a_live_one_needs_no_clock);
-    tcase_add_loop_test(tests, stopped_writer_vouches_only_for_a_handover, 0, 2);
-    tcase_add_loop_test(tests, summary_of_a_stopped_writer_is_not_read_again, 0, 2);
-    tcase_add_test(tests, summary_expires_between_two_readings);
-    tcase_add_test(tests, agent_without_stations_does_not_vouch_for_them);
-    tcase_add_test(tests, broker_without_retained_wildcards_is_named);
-    tcase_add_test(tests, lost_messages_are_read_again_with_pauses);
-    tcase_add_test(tests, surplus_topics_do_not_complete_the_list_early);
-    tcase_add_test(tests, complete_copy_equals_the_topics);
-    tcase_add_test(tests, payloads_are_parsed_or_refused);
-    tcase_add_loop_test(tests, bad_argument_is_logged, 0, 4);
-#ifdef HAVE_MQTT
-    tcase_add_test(tests, unfollowing_in_a_callback_needs_a_second_call);
-#endif
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}

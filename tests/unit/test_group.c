@@ -5,10 +5,10 @@
 #include "asyncactor/actor.h"
 #include "core/wire/codec.h"
 #include "fake.h"
+#include "harness/test.h"
 #include "lib/link/link.h"
 #include "time_syscalls.h"
 
-#include <check.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -326,15 +326,17 @@ static const struct {
     {set_settle, 604800 * S + 1, WHY_SETTLE},
 };
 
-START_TEST(an_amount_has_bounds)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("instant");
+
+TEST(an_amount_has_bounds, .loops = sizeof amounts / sizeof *amounts)
 {
     bool is_allowed = amounts[_i].why == NULL;
     ck_assert_int_eq(amounts[_i].set(amounts[_i].amount), is_allowed ? ACTOR_OK : ACTOR_EINVAL);
     ck_assert_str_eq(actor_config_why(config), is_allowed ? "" : amounts[_i].why);
 }
-END_TEST
 
-START_TEST(to_settle_takes_a_slot)
+TEST(to_settle_takes_a_slot)
 {
     int64_t least_ns = 10 * S + 1500 * MS * 9 / 2; // of the default parameters
     ck_assert_int_eq(actor_config_set_settle(config, least_ns - 1), ACTOR_OK);
@@ -343,10 +345,9 @@ START_TEST(to_settle_takes_a_slot)
     ck_assert_int_eq(actor_config_set_settle(config, least_ns), ACTOR_OK);
     join_group();
 }
-END_TEST
 
 // A program that looks at no result would run with a default instead.
-START_TEST(what_was_refused_is_not_forgotten)
+TEST(what_was_refused_is_not_forgotten)
 {
     ck_assert_int_eq(actor_config_set_prefer(config, 70), ACTOR_OK);
     ck_assert_int_eq(actor_config_set_prefer(config, 101), ACTOR_EINVAL);
@@ -364,18 +365,16 @@ START_TEST(what_was_refused_is_not_forgotten)
     opened.host_ops->up(opened.host);
     ck_assert_str_eq(taken(sent), "g init\ng vers prefer 70 preempt\n");
 }
-END_TEST
 
 // Its views would travel where presences do.
-START_TEST(no_group_is_called_at)
+TEST(no_group_is_called_at)
 {
     ck_assert_int_eq(actor_config_set_group(config, "@"), ACTOR_EINVAL);
     ck_assert_ptr_nonnull(strstr(actor_config_why(config), "not @"));
     ck_assert_int_eq(actor_config_set_group(config, "@2"), ACTOR_OK);
 }
-END_TEST
 
-START_TEST(one_that_is_never_index_1_prefers_nothing)
+TEST(one_that_is_never_index_1_prefers_nothing)
 {
     ck_assert_int_eq(actor_config_set_prefer(config, 70), ACTOR_OK);
     ck_assert_int_eq(actor_config_set_preempt(config, true), ACTOR_OK);
@@ -384,11 +383,10 @@ START_TEST(one_that_is_never_index_1_prefers_nothing)
     opened.host_ops->up(opened.host);
     ck_assert_str_eq(taken(sent), "g init\ng vers never\n");
 }
-END_TEST
 
 // --- What is told --------------------------------------------------------------------------------
 
-START_TEST(a_slot_counts_members_and_no_other_names)
+TEST(a_slot_counts_members_and_no_other_names)
 {
     struct message turn = {.type = MESSAGE_PING, .node = name_of("b")};
     turn.value = (struct value){(const uint8_t *)"\x05", 1};
@@ -405,9 +403,8 @@ START_TEST(a_slot_counts_members_and_no_other_names)
     wait_until_it_may_settle();
     ck_assert_uint_eq(members, 2);
 }
-END_TEST
 
-START_TEST(what_may_linger_is_believed_when_a_view_names_it)
+TEST(what_may_linger_is_believed_when_a_view_names_it)
 {
     node->peers.needs_confirmation = true;
     come_up();
@@ -416,10 +413,9 @@ START_TEST(what_may_linger_is_believed_when_a_view_names_it)
     hear_view(1, false, NULL);
     ck_assert_str_eq(taken(told), "g join new\n");
 }
-END_TEST
 
 // A broker that confirms only what it is asked for: each turn begins, and none stands.
-START_TEST(turns_that_do_not_stand_are_one_line_in_the_log)
+TEST(turns_that_do_not_stand_are_one_line_in_the_log)
 {
     noting.proves = true;
     come_up();
@@ -434,9 +430,8 @@ START_TEST(turns_that_do_not_stand_are_one_line_in_the_log)
     ck_assert_ptr_nonnull(strstr(strstr(sent, "ping") + 4, "ping"));
     ck_assert_int_eq(unproven, 1);
 }
-END_TEST
 
-START_TEST(a_value_is_told_as_it_was_set)
+TEST(a_value_is_told_as_it_was_set)
 {
     char text[16];
     come_up();
@@ -445,11 +440,10 @@ START_TEST(a_value_is_told_as_it_was_set)
     ck_assert_ptr_nonnull(strstr(text, "\"x\""));
     ck_assert_int_eq(actor_value(actor, text, 4), ACTOR_EINVAL);
 }
-END_TEST
 
 // --- The index -----------------------------------------------------------------------------------
 
-START_TEST(an_index_counts_until_it_is_given_up)
+TEST(an_index_counts_until_it_is_given_up)
 {
     come_up();
     wait_until_it_may_settle();
@@ -467,9 +461,8 @@ START_TEST(an_index_counts_until_it_is_given_up)
     ck_assert_str_eq(taken(told), "g settling\ng link-down a cable\n");
     ck_assert_int_eq(actor_settled_until(actor), 0);
 }
-END_TEST
 
-START_TEST(a_confirmation_lets_it_count_for_longer)
+TEST(a_confirmation_lets_it_count_for_longer)
 {
     come_up();
     wait_until_it_may_settle();
@@ -479,10 +472,9 @@ START_TEST(a_confirmation_lets_it_count_for_longer)
     ck_assert_int_gt(actor_settled_until(actor), first_ns);
     ck_assert_str_eq(taken(told), "g settled 2/2 view 1 by b: b a\n");
 }
-END_TEST
 
 // The loop does not run: it is over all the same.
-START_TEST(an_index_is_over_by_the_clock)
+TEST(an_index_is_over_by_the_clock)
 {
     come_up();
     wait_until_it_may_settle();
@@ -492,13 +484,12 @@ START_TEST(an_index_is_over_by_the_clock)
     ck_assert_int_eq(actor_settled_until(actor), 0);
     ck_assert_str_eq(taken(told), "g settled 2/2 view 1 by b: b a\n");
 }
-END_TEST
 
 // --- That it has stopped -------------------------------------------------------------------------
 
 static const uint32_t all_wait[] = {0, 1, 1};
 
-START_TEST(that_it_has_stopped_is_told_once)
+TEST(that_it_has_stopped_is_told_once)
 {
     ck_assert_int_eq(actor_config_set_drain(config, 60 * S), ACTOR_OK);
     come_up();
@@ -514,14 +505,13 @@ START_TEST(that_it_has_stopped_is_told_once)
     ck_assert_int_eq(actor_drained(actor), ACTOR_OK);
     ck_assert_str_eq(taken(sent), "");
 }
-END_TEST
 
 static void say_drained(void)
 {
     ck_assert_int_eq(actor_drained(actor), ACTOR_OK);
 }
 
-START_TEST(it_may_say_so_where_it_is_told_to_stop)
+TEST(it_may_say_so_where_it_is_told_to_stop)
 {
     ck_assert_int_eq(actor_config_set_drain(config, 60 * S), ACTOR_OK);
     come_up();
@@ -531,9 +521,8 @@ START_TEST(it_may_say_so_where_it_is_told_to_stop)
     hear_view(2, false, all_wait);
     ck_assert_str_eq(taken(sent), "g/@ drained 1\n");
 }
-END_TEST
 
-START_TEST(where_nobody_waits_nothing_is_told)
+TEST(where_nobody_waits_nothing_is_told)
 {
     come_up();
     wait_until_it_may_settle();
@@ -542,7 +531,6 @@ START_TEST(where_nobody_waits_nothing_is_told)
     ck_assert_int_eq(actor_drained(actor), ACTOR_OK);
     ck_assert_str_eq(taken(sent), "");
 }
-END_TEST
 
 // --- Absence -------------------------------------------------------------------------------------
 
@@ -560,7 +548,7 @@ static const struct {
     {INT64_MIN, NULL},
 };
 
-START_TEST(absence_is_announced_in_whole_seconds)
+TEST(absence_is_announced_in_whole_seconds, .loops = sizeof spans / sizeof *spans)
 {
     const char *expected = spans[_i].sent;
     come_up();
@@ -568,9 +556,8 @@ START_TEST(absence_is_announced_in_whole_seconds)
                      expected != NULL ? ACTOR_OK : ACTOR_EINVAL);
     ck_assert_str_eq(taken(sent), expected != NULL ? expected : "");
 }
-END_TEST
 
-START_TEST(absence_may_be_announced_before_the_link_is_up)
+TEST(absence_may_be_announced_before_the_link_is_up)
 {
     join_group();
     ck_assert_int_eq(actor_away(actor, 3600 * S), ACTOR_OK);
@@ -581,9 +568,8 @@ START_TEST(absence_may_be_announced_before_the_link_is_up)
     long left_s = strtol(sent + strlen(begin), NULL, 10);
     ck_assert(left_s > 3500 && left_s <= 3600);
 }
-END_TEST
 
-START_TEST(absence_may_be_taken_back)
+TEST(absence_may_be_taken_back)
 {
     come_up();
     ck_assert_int_eq(actor_away(actor, 60 * S), ACTOR_OK);
@@ -591,7 +577,6 @@ START_TEST(absence_may_be_taken_back)
     ck_assert_int_eq(actor_away(actor, 0), ACTOR_OK);
     ck_assert_str_eq(taken(sent), "g vers\n");
 }
-END_TEST
 
 static const struct {
     uint32_t away_s;
@@ -601,7 +586,7 @@ static const struct {
     {60, ""},
 };
 
-START_TEST(one_that_is_away_is_no_loss_to_the_others)
+TEST(one_that_is_away_is_no_loss_to_the_others, .loops = sizeof absences / sizeof *absences)
 {
     struct message vers = vers_of_b();
     vers.away_s = absences[_i].away_s;
@@ -618,7 +603,6 @@ START_TEST(one_that_is_away_is_no_loss_to_the_others)
     ck_assert_int_eq(strstr(told, "g leave lost\n") == NULL, stays);
     ck_assert_uint_eq(strlen(told), strlen(absences[_i].told));
 }
-END_TEST
 
 // --- The turn ------------------------------------------------------------------------------------
 
@@ -648,7 +632,7 @@ static void acknowledge_next(const int64_t *packet_ns, bool is_own)
 }
 
 // J3
-START_TEST(a_turn_needs_the_acknowledgement_of_its_own_beacon)
+TEST(a_turn_needs_the_acknowledgement_of_its_own_beacon, .loops = 2)
 {
     noting.proves = true;
     come_up();
@@ -658,10 +642,9 @@ START_TEST(a_turn_needs_the_acknowledgement_of_its_own_beacon)
     }
     ck_assert_int_eq(strstr(told, "g tag") != NULL, _i);
 }
-END_TEST
 
 // L3
-START_TEST(a_renewal_needs_the_acknowledgement_of_its_own_heartbeat)
+TEST(a_renewal_needs_the_acknowledgement_of_its_own_heartbeat, .loops = 2)
 {
     noting.proves = true;
     ck_assert_int_eq(actor_config_set_lease(config, 3 * S), ACTOR_OK); // below the keepalive
@@ -672,7 +655,6 @@ START_TEST(a_renewal_needs_the_acknowledgement_of_its_own_heartbeat)
     acknowledge_next(&renewal_ns, _i);
     ck_assert_int_eq(strstr(told, "g steady\n") != NULL, _i);
 }
-END_TEST
 
 // Alone, it is tagged when it has listened and nobody has spoken.
 static void come_up_and_lead(void)
@@ -685,7 +667,7 @@ static void come_up_and_lead(void)
     ck_assert_int_gt(actor_tagged_until(actor), 0);
 }
 
-START_TEST(a_turn_goes_to_one_that_was_heard)
+TEST(a_turn_goes_to_one_that_was_heard)
 {
     struct message vers = vers_of_b();
     come_up_and_lead();
@@ -697,7 +679,6 @@ START_TEST(a_turn_goes_to_one_that_was_heard)
     ck_assert_str_eq(taken(sent), "g vers heir b\n");
     ck_assert_int_eq(actor_hand_over(actor, "b"), ACTOR_ESTATE);
 }
-END_TEST
 
 static void hear_b(bool unready, bool left)
 {
@@ -707,7 +688,7 @@ static void hear_b(bool unready, bool left)
     hear("g", &vers);
 }
 
-START_TEST(a_turn_goes_to_nobody_that_cannot_lead)
+TEST(a_turn_goes_to_nobody_that_cannot_lead)
 {
     static const char *const strangers[] = {"b", "a", "", "b/c", "b\n"};
     come_up_and_lead();
@@ -720,7 +701,6 @@ START_TEST(a_turn_goes_to_nobody_that_cannot_lead)
     ck_assert_int_eq(actor_hand_over(actor, "b"), ACTOR_EINVAL);
     ck_assert_int_gt(actor_tagged_until(actor), 0);
 }
-END_TEST
 
 // --- Greetings -----------------------------------------------------------------------------------
 
@@ -730,7 +710,7 @@ static size_t greeting(const char *channel, uint8_t *packet)
 }
 
 // Nobody is called as it says, so that this node hears its own is as good as that of another.
-START_TEST(a_greeting_changes_nothing)
+TEST(a_greeting_changes_nothing)
 {
     static const char *const channels[] = {"g", "g/@"};
     uint8_t packet[MESSAGE_MAX_BYTES];
@@ -751,10 +731,9 @@ START_TEST(a_greeting_changes_nothing)
         ck_assert_uint_eq(actor_dropped(actor, reason), 0);
     }
 }
-END_TEST
 
 // The times are counted in steps of 17 ms. A batch may lie across two steps.
-START_TEST(very_many_groups_begin_in_eight_batches)
+TEST(very_many_groups_begin_in_eight_batches, .loops = 2)
 {
     enum { MANY = 100 };
     struct actor *actors[MANY] = {0};
@@ -781,9 +760,8 @@ START_TEST(very_many_groups_begin_in_eight_batches)
         actor_free(actors[i]);
     }
 }
-END_TEST
 
-START_TEST(no_two_greetings_are_equal)
+TEST(no_two_greetings_are_equal)
 {
     uint8_t one[MESSAGE_MAX_BYTES], two[MESSAGE_MAX_BYTES];
     join_group();
@@ -792,9 +770,8 @@ START_TEST(no_two_greetings_are_equal)
         ck_assert(greeting(i == 0 ? "g" : "g/@", two) != len || memcmp(one, two, len) != 0);
     }
 }
-END_TEST
 
-START_TEST(a_batch_waits_for_a_tenth_of_the_shortest_gap)
+TEST(a_batch_waits_for_a_tenth_of_the_shortest_gap)
 {
     ck_assert_int_eq(actor_config_set_gap(config, 2 * NS_PER_S), ACTOR_OK);
     join_group();
@@ -804,9 +781,8 @@ START_TEST(a_batch_waits_for_a_tenth_of_the_shortest_gap)
     ck_assert_int_eq(actor_new(&second, node, config, on_event, NULL), ACTOR_OK);
     ck_assert_int_eq(opened.host_ops->batch_ns(opened.host), 20000000);
 }
-END_TEST
 
-START_TEST(one_that_only_listens_greets_nobody)
+TEST(one_that_only_listens_greets_nobody)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     ck_assert_int_eq(actor_config_set_enabled(config, false), ACTOR_OK);
@@ -817,7 +793,6 @@ START_TEST(one_that_only_listens_greets_nobody)
     ck_assert_uint_gt(greeting("g", packet), 0);
     ck_assert_uint_eq(greeting("h", packet), 0);
 }
-END_TEST
 
 // --- From inside a callback ----------------------------------------------------------------------
 
@@ -829,7 +804,7 @@ static void join_another(void)
 }
 
 // The rest of the first group's step is neither lost nor done twice.
-START_TEST(a_group_may_be_joined_in_a_callback)
+TEST(a_group_may_be_joined_in_a_callback)
 {
     join_group();
     b_is(true);
@@ -840,7 +815,6 @@ START_TEST(a_group_may_be_joined_in_a_callback)
                                   "h setup\nh join new\nh link-up\nh settling\n");
     ck_assert_str_eq(taken(sent), "g init\ng vers\nh init\nh vers\n");
 }
-END_TEST
 
 static void join_another_at_link_up(void *context, struct actor *of,
                                     const struct actor_event *event)
@@ -851,62 +825,11 @@ static void join_another_at_link_up(void *context, struct actor *of,
     }
 }
 
-START_TEST(a_group_that_is_joined_when_the_link_comes_up_is_told_so_once)
+TEST(a_group_that_is_joined_when_the_link_comes_up_is_told_so_once)
 {
     ck_assert_int_eq(actor_new(&actor, node, config, join_another_at_link_up, NULL), ACTOR_OK);
     taken(told);
     opened.host_ops->up(opened.host);
     ck_assert_str_eq(taken(told), "g link-up\ng settling\nh setup\nh link-up\nh settling\n");
     ck_assert_str_eq(taken(sent), "g init\ng vers\nh init\nh vers\n");
-}
-END_TEST
-
-static TCase *instant_tests(void)
-{
-    TCase *tests = tcase_create("instant");
-    tcase_add_loop_test(tests, an_amount_has_bounds, 0, sizeof amounts / sizeof *amounts);
-    tcase_add_test(tests, to_settle_takes_a_slot);
-    tcase_add_test(tests, what_was_refused_is_not_forgotten);
-    tcase_add_test(tests, no_group_is_called_at);
-    tcase_add_test(tests, one_that_is_never_index_1_prefers_nothing);
-    tcase_add_test(tests, a_slot_counts_members_and_no_other_names);
-    tcase_add_test(tests, what_may_linger_is_believed_when_a_view_names_it);
-    tcase_add_test(tests, turns_that_do_not_stand_are_one_line_in_the_log);
-    tcase_add_loop_test(tests, a_turn_needs_the_acknowledgement_of_its_own_beacon, 0, 2);
-    tcase_add_loop_test(tests, a_renewal_needs_the_acknowledgement_of_its_own_heartbeat, 0, 2);
-    tcase_add_test(tests, a_value_is_told_as_it_was_set);
-    tcase_add_test(tests, an_index_counts_until_it_is_given_up);
-    tcase_add_test(tests, a_confirmation_lets_it_count_for_longer);
-    tcase_add_test(tests, an_index_is_over_by_the_clock);
-    tcase_add_test(tests, that_it_has_stopped_is_told_once);
-    tcase_add_test(tests, it_may_say_so_where_it_is_told_to_stop);
-    tcase_add_test(tests, where_nobody_waits_nothing_is_told);
-    tcase_add_loop_test(tests, absence_is_announced_in_whole_seconds, 0,
-                        sizeof spans / sizeof *spans);
-    tcase_add_test(tests, absence_may_be_announced_before_the_link_is_up);
-    tcase_add_test(tests, absence_may_be_taken_back);
-    tcase_add_loop_test(tests, one_that_is_away_is_no_loss_to_the_others, 0,
-                        sizeof absences / sizeof *absences);
-    tcase_add_test(tests, a_turn_goes_to_one_that_was_heard);
-    tcase_add_test(tests, a_turn_goes_to_nobody_that_cannot_lead);
-    tcase_add_test(tests, a_greeting_changes_nothing);
-    tcase_add_loop_test(tests, very_many_groups_begin_in_eight_batches, 0, 2);
-    tcase_add_test(tests, no_two_greetings_are_equal);
-    tcase_add_test(tests, a_batch_waits_for_a_tenth_of_the_shortest_gap);
-    tcase_add_test(tests, one_that_only_listens_greets_nobody);
-    tcase_add_test(tests, a_group_may_be_joined_in_a_callback);
-    tcase_add_test(tests, a_group_that_is_joined_when_the_link_comes_up_is_told_so_once);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    return tests;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("seat");
-    suite_add_tcase(suite, instant_tests());
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

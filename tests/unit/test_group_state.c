@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tests who leads as far as a node knows, and when it may say that nobody does.
 #include "daemon/agent/group_state.h"
-
-#include <check.h>
+#include "harness/test.h"
 
 enum { CYCLE = 2000, GAP = 300, TURN = CYCLE - GAP - GAP / 20 - CYCLE / 1000 }; // ms
 
@@ -38,7 +37,10 @@ static void ck_vacant(int64_t at_ms)
     ck_assert_int_eq(state.vacant_ns, at_ms < 0 ? GROUP_STATE_NEVER : ns(at_ms));
 }
 
-START_TEST(nobody_leads_after_two_turns_without_a_word)
+FIXTURE(.set_up = set_up);
+CASE("watch");
+
+TEST(nobody_leads_after_two_turns_without_a_word)
 {
     ck_vacant(2 * (CYCLE + GAP));
     tell(ACTOR_EVENT_PING, 1000, "b");
@@ -50,9 +52,8 @@ START_TEST(nobody_leads_after_two_turns_without_a_word)
     group_state_mark_vacant(&state);
     ck_vacant(-1);
 }
-END_TEST
 
-START_TEST(without_a_link_nothing_is_known)
+TEST(without_a_link_nothing_is_known)
 {
     tell(ACTOR_EVENT_PING, 1000, "b");
     tell(ACTOR_EVENT_LINK_DOWN, 1100, NULL);
@@ -60,9 +61,8 @@ START_TEST(without_a_link_nothing_is_known)
     tell(ACTOR_EVENT_LINK_UP, 9000, NULL);
     ck_vacant(9000 + 2 * (CYCLE + GAP));
 }
-END_TEST
 
-START_TEST(a_leader_that_ends_is_named_no_longer)
+TEST(a_leader_that_ends_is_named_no_longer)
 {
     tell(ACTOR_EVENT_JOIN, 0, "b");
     tell(ACTOR_EVENT_TAG, 3000, NULL);
@@ -72,9 +72,8 @@ START_TEST(a_leader_that_ends_is_named_no_longer)
     tell(ACTOR_EVENT_UNTAG, 3000 + TURN, NULL);
     ck_assert(!group_state_must_clear_leader(&state, ns(3000 + TURN))); // b will
 }
-END_TEST
 
-START_TEST(whoever_saw_the_leader_go_takes_its_name_back)
+TEST(whoever_saw_the_leader_go_takes_its_name_back)
 {
     tell(ACTOR_EVENT_JOIN, 0, "b");
     tell(ACTOR_EVENT_JOIN, 0, "c");
@@ -88,9 +87,8 @@ START_TEST(whoever_saw_the_leader_go_takes_its_name_back)
     tell(ACTOR_EVENT_PING, 1600, "c");
     ck_assert(!group_state_must_clear_leader(&state, ns(1601)));
 }
-END_TEST
 
-START_TEST(the_last_one_knows_that_it_is)
+TEST(the_last_one_knows_that_it_is)
 {
     ck_assert(!group_state_is_alone(&state)); // it has just come
     tell(ACTOR_EVENT_JOIN, 100, "b");
@@ -105,9 +103,8 @@ START_TEST(the_last_one_knows_that_it_is)
     group_state_mark_vacant(&state);
     ck_assert(group_state_is_alone(&state));
 }
-END_TEST
 
-START_TEST(only_the_current_turn_holder_leaves_a_vacancy)
+TEST(only_the_current_turn_holder_leaves_a_vacancy)
 {
     tell(ACTOR_EVENT_PING, 1000, "b");
     tell(ACTOR_EVENT_LEAVE, 1100, "c");
@@ -124,24 +121,4 @@ START_TEST(only_the_current_turn_holder_leaves_a_vacancy)
     tell(ACTOR_EVENT_LINK_DOWN, 5100, NULL);
     tell(ACTOR_EVENT_LEAVE, 5100, "e");
     ck_assert(!state.has_holder_left);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("watch");
-    TCase *tests = tcase_create("watch");
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_add_test(tests, nobody_leads_after_two_turns_without_a_word);
-    tcase_add_test(tests, without_a_link_nothing_is_known);
-    tcase_add_test(tests, a_leader_that_ends_is_named_no_longer);
-    tcase_add_test(tests, whoever_saw_the_leader_go_takes_its_name_back);
-    tcase_add_test(tests, the_last_one_knows_that_it_is);
-    tcase_add_test(tests, only_the_current_turn_holder_leaves_a_vacancy);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

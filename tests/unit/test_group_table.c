@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The seats of a link: what a table and a heap find is what a walk over all of them finds, however
 // they have come and gone.
+#include "harness/test.h"
 #include "lib/link/group_table.h"
 
-#include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { GROUP_COUNT = 300, STEPS = 8000 };
@@ -68,7 +67,10 @@ static const struct link_group *walk(uint32_t *count)
     return first;
 }
 
-START_TEST(they_are_found_as_by_a_walk)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("seats");
+
+TEST(they_are_found_as_by_a_walk)
 {
     char channel[20];
     uint32_t count;
@@ -81,9 +83,8 @@ START_TEST(they_are_found_as_by_a_walk)
         ck_assert_ptr_eq(group_table_find(&group_table, channel), is_taken[i] ? &all[i] : NULL);
     }
 }
-END_TEST
 
-START_TEST(a_name_that_begins_like_another_is_another)
+TEST(a_name_that_begins_like_another_is_another)
 {
     ck_assert_ptr_null(group_table_find(&group_table, "g1"));
     ck_assert(group_table_add(&group_table, &all[1]));
@@ -91,20 +92,4 @@ START_TEST(a_name_that_begins_like_another_is_another)
     ck_assert_ptr_null(group_table_find(&group_table, "g11"));
     ck_assert_ptr_null(group_table_find(&group_table, "g"));
     ck_assert_ptr_null(group_table_find(&group_table, ""));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("seats");
-    TCase *tests = tcase_create("seats");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, they_are_found_as_by_a_walk);
-    tcase_add_test(tests, a_name_that_begins_like_another_is_another);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
