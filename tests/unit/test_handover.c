@@ -2,8 +2,8 @@
 // The hand-over before the cycle has ended (H2, H1; W2: how long it is pending), and the
 // holder's word to one that comes back (H3). All values are 0 unless said otherwise, so that of two
 // nodes the one is better whose name sorts first.
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
 #include <stdio.h>
@@ -66,7 +66,10 @@ static double beacon_by(double until)
 
 // --- H2: when each one speaks ------------------------------------------------------------------
 
-START_TEST(h2_place_0_speaks_at_once)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("H2: when each one speaks");
+
+TEST(h2_place_0_speaks_at_once)
 {
     follows_h(5);
     gone(s, "h");
@@ -77,7 +80,6 @@ START_TEST(h2_place_0_speaks_at_once)
               "6.500 slot m: m h k\n"
               "14.915 untag end\n");
 }
-END_TEST
 
 static const struct {
     const char *ours, *ring;
@@ -93,7 +95,7 @@ static const struct {
 };
 
 // A2: a process that slept reads the good-bye, and then that k has led since.
-START_TEST(h2_but_not_before_it_has_read_what_waits)
+TEST(h2_but_not_before_it_has_read_what_waits)
 {
     follows_h(5);
     more_waits(s, true);
@@ -102,16 +104,14 @@ START_TEST(h2_but_not_before_it_has_read_what_waits)
     hear_ping(s, 0, "k h m");
     ck_assert(strstr(transcript(s), "> ping") == NULL);
 }
-END_TEST
 
-START_TEST(h2_each_place_comes_a_gap_after_the_one_before)
+TEST(h2_each_place_comes_a_gap_after_the_one_before, .loops = COUNT(places))
 {
     join(s, places[_i].ours, hear_ping, 0, places[_i].ring);
     at(s, 5);
     gone(s, "h");
     ck_speaks_at(places[_i].at);
 }
-END_TEST
 
 // By their hashes: a z v d j r u ... m y x n ... b. z is expected, the next four stand behind the
 // ring.
@@ -122,27 +122,25 @@ static const struct {
     {"az", "a", 6.5}, {"azv", "a", 8}, {"azvdj", "a", 11}, {"abz", "a b", 8}, {"abzv", "a b", 9.5},
 };
 
-START_TEST(h2_behind_the_line_stand_those_who_would_be_expected_next)
+TEST(h2_behind_the_line_stand_those_who_would_be_expected_next, .loops = COUNT(behind))
 {
     join(s, behind[_i].ours, hear_ping, 0, behind[_i].ring);
     at(s, 5);
     gone(s, "a");
     ck_speaks_at(behind[_i].at);
 }
-END_TEST
 
 // Also when it is there, and has only said that its turn is over.
-START_TEST(h2_so_they_do_when_the_head_goes_on_living)
+TEST(h2_so_they_do_when_the_head_goes_on_living)
 {
     join(s, "abz", hear_ping, 0, "a b");
     at(s, 5);
     hear_heir(s, "a", "q");
     ck_speaks_at(8);
 }
-END_TEST
 
 // Five places are before theirs.
-START_TEST(h2_anybody_else_comes_after_those_spread_over_a_gap)
+TEST(h2_anybody_else_comes_after_those_spread_over_a_gap)
 {
     join(s, "azvdjr", hear_ping, 0, "a");
     at(s, 5);
@@ -151,7 +149,6 @@ START_TEST(h2_anybody_else_comes_after_those_spread_over_a_gap)
     ck_assert_double_ge(at_s, 12.5);
     ck_assert_double_le(at_s, 14);
 }
-END_TEST
 
 static double beacon_of(const char *name)
 {
@@ -164,12 +161,11 @@ static double beacon_of(const char *name)
     return beacon_by(16);
 }
 
-START_TEST(h2_each_at_a_time_of_its_own)
+TEST(h2_each_at_a_time_of_its_own)
 {
     double difference = beacon_of("m") - beacon_of("y");
     ck_assert_double_ge(difference * difference, 0.01 * 0.01);
 }
-END_TEST
 
 static void be_disabled(void)
 {
@@ -190,7 +186,7 @@ static const struct {
     double at;
 } readiness[] = {{be_on_the_line, 5}, {be_disabled, 0}, {be_without_a_value, 0}};
 
-START_TEST(h2_only_who_may_lead_speaks)
+TEST(h2_only_who_may_lead_speaks, .loops = COUNT(readiness))
 {
     follows_h(3);
     readiness[_i].become();
@@ -198,14 +194,13 @@ START_TEST(h2_only_who_may_lead_speaks)
     gone(s, "h");
     ck_assert_double_eq_tol(beacon_by(20), readiness[_i].at, 0.0005);
 }
-END_TEST
 
 static const struct {
     const char *unready, *gone;
     double at;
 } absent[] = {{"", "", 8}, {"k", "", 6.5}, {"", "k", 6.5}, {"k", "n", 5}};
 
-START_TEST(h2_who_cannot_lead_or_is_gone_has_no_place)
+TEST(h2_who_cannot_lead_or_is_gone_has_no_place, .loops = COUNT(absent))
 {
     join(s, "hkn", hear_ping, 0, "h m k n");
     if (*absent[_i].unready != '\0') {
@@ -218,7 +213,6 @@ START_TEST(h2_who_cannot_lead_or_is_gone_has_no_place)
     gone(s, "h");
     ck_speaks_at(absent[_i].at);
 }
-END_TEST
 
 // h's turn is heard at 4, or a hist of it.
 static const struct {
@@ -229,7 +223,7 @@ static const struct {
     {hear_hist, 4, 5.5}, {hear_hist, 5.6, 5.6},
 };
 
-START_TEST(h2_nobody_speaks_within_one_gap_of_the_heads_beacon_or_hist)
+TEST(h2_nobody_speaks_within_one_gap_of_the_heads_beacon_or_hist, .loops = COUNT(first_gap))
 {
     at(s, 1);
     link_up(s);
@@ -242,20 +236,20 @@ START_TEST(h2_nobody_speaks_within_one_gap_of_the_heads_beacon_or_hist)
     gone(s, "h");
     ck_speaks_at(first_gap[_i].at);
 }
-END_TEST
 
 // h took its turn at 2. The link is up since 1, so m listens until 4.75.
 static const struct {
     double gone, at;
 } while_listening[] = {{2, 4.75}, {4.749, 4.75}, {4.75, 4.75}, {4.8, 4.8}};
 
-START_TEST(h2_nor_before_it_has_listened)
+TEST(h2_nor_before_it_has_listened, .loops = COUNT(while_listening))
 {
     follows_h(while_listening[_i].gone);
     gone(s, "h");
     ck_speaks_at(while_listening[_i].at);
 }
-END_TEST
+
+CASE("W1: while beacons may cross");
 
 // k has spoken before h, which took over from it at 7.5. m is the last of the ring in each case.
 static const struct {
@@ -269,7 +263,8 @@ static const struct {
     {6, -1, 9}, // it led nothing
 };
 
-START_TEST(w1_nobody_speaks_while_its_beacon_might_cross_that_of_another_than_the_head)
+TEST(w1_nobody_speaks_while_its_beacon_might_cross_that_of_another_than_the_head,
+     .loops = COUNT(others))
 {
     join(s, "hk", hear_ping, 0, "h m k");
     at(s, others[_i].k_spoke);
@@ -281,7 +276,8 @@ START_TEST(w1_nobody_speaks_while_its_beacon_might_cross_that_of_another_than_th
     gone(s, "h");
     ck_speaks_at(others[_i].at);
 }
-END_TEST
+
+CASE("H2: when each one speaks");
 
 static const struct {
     const char *ring;
@@ -293,14 +289,13 @@ static const struct {
     {"h m k", 12, 13.5}, // not 1.5 gap after the cycle
 };
 
-START_TEST(h2_it_does_so_until_the_end_of_the_turn)
+TEST(h2_it_does_so_until_the_end_of_the_turn, .loops = COUNT(last_gaps))
 {
     join(s, "hk", hear_ping, 0, last_gaps[_i].ring);
     at(s, last_gaps[_i].gone);
     gone(s, "h");
     ck_speaks_at(last_gaps[_i].at);
 }
-END_TEST
 
 // A Python head might take the beacon for the next turn from 7.4575 + gap on, and does not read
 // that m follows it. A Python node is followed at the end of the cycle.
@@ -313,16 +308,18 @@ static const struct {
     {hear_hist, 5, 12},
 };
 
-START_TEST(h2_a_head_that_does_not_read_it_is_followed_late_in_its_turn_only_in_time)
+TEST(h2_a_head_that_does_not_read_it_is_followed_late_in_its_turn_only_in_time,
+     .loops = COUNT(deaf_to_follows))
 {
     join(s, "k", deaf_to_follows[_i].hear, 0, "h k m");
     at(s, deaf_to_follows[_i].gone);
     gone(s, "h");
     ck_speaks_at(deaf_to_follows[_i].at);
 }
-END_TEST
 
 // --- W2 ------------------------------------------------------------------------------------------
+
+CASE("W2: how long it is pending");
 
 // How h's turn is known makes no difference.
 static const struct {
@@ -330,7 +327,8 @@ static const struct {
     double gone;
 } pending[] = {{hear_ping, 5}, {hear_ping, 9}, {hear_hist, 5}, {hear_hist, 9}};
 
-START_TEST(w2_who_follows_the_head_before_its_time_says_so_and_is_pending_for_a_gap)
+TEST(w2_who_follows_the_head_before_its_time_says_so_and_is_pending_for_a_gap,
+     .loops = COUNT(pending))
 {
     join(s, "hk", pending[_i].hear, 0, "h k m");
     at(s, pending[_i].gone);
@@ -342,9 +340,8 @@ START_TEST(w2_who_follows_the_head_before_its_time_says_so_and_is_pending_for_a_
     at(s, pending[_i].gone + 1.5);
     ck_assert(is_tagged(s));
 }
-END_TEST
 
-START_TEST(w2_a_holder_that_is_followed_ends_its_tag)
+TEST(w2_a_holder_that_is_followed_ends_its_tag)
 {
     spoke_at_10_5(13);
     hear_follows(s, "k", "h");
@@ -352,19 +349,17 @@ START_TEST(w2_a_holder_that_is_followed_ends_its_tag)
     hear_follows(s, "k", "m");
     expect(s, "13.000 untag handover\n");
 }
-END_TEST
 
-START_TEST(w2_one_that_is_pending_goes_by_the_beacon_that_follows_it)
+TEST(w2_one_that_is_pending_goes_by_the_beacon_that_follows_it)
 {
     spoke_at_10_5(11);
     hear_follows(s, "k", "m");
     at(s, 12);
     ck_assert(is_tagged(s));
 }
-END_TEST
 
 // The cycle has ended: nothing is handed over.
-START_TEST(w2_a_turn_in_its_own_time_is_pending_for_a_gap)
+TEST(w2_a_turn_in_its_own_time_is_pending_for_a_gap)
 {
     follows_h(5);
     at(s, 10.5);
@@ -374,7 +369,8 @@ START_TEST(w2_a_turn_in_its_own_time_is_pending_for_a_gap)
     at(s, 12);
     ck_assert(is_tagged(s));
 }
-END_TEST
+
+CASE("H2: when each one speaks");
 
 static void it_starts_anew(void)
 {
@@ -441,24 +437,22 @@ static const struct {
     {another_gives, 10.5},       {another_is_gone, 10.5},
 };
 
-START_TEST(h2_the_head_may_say_itself_that_its_turn_is_over)
+TEST(h2_the_head_may_say_itself_that_its_turn_is_over, .loops = COUNT(words))
 {
     follows_h(5);
     words[_i].say();
     ck_speaks_at(words[_i].at);
 }
-END_TEST
 
-START_TEST(h2_who_could_not_lead_has_no_turn_to_end)
+TEST(h2_who_could_not_lead_has_no_turn_to_end)
 {
     join(s, "hk", hear_ping, -1, "h k m");
     at(s, 4);
     hear_unready(s, "h");
     ck_speaks_at(10.5);
 }
-END_TEST
 
-START_TEST(h2_a_turn_that_was_given_up_stays_so)
+TEST(h2_a_turn_that_was_given_up_stays_so)
 {
     join(s, "hk", hear_ping, 0, "h m k"); // m is at place 1
     at(s, 4);
@@ -468,9 +462,8 @@ START_TEST(h2_a_turn_that_was_given_up_stays_so)
     here(s, "h", 5);
     ck_speaks_at(5.5);
 }
-END_TEST
 
-START_TEST(h2_my_own_turn_is_handed_over_by_others)
+TEST(h2_my_own_turn_is_handed_over_by_others)
 {
     spoke_at_10_5(13);
     gone(s, "m");
@@ -478,9 +471,8 @@ START_TEST(h2_my_own_turn_is_handed_over_by_others)
     expect(s, "");
     ck_assert(is_tagged(s));
 }
-END_TEST
 
-START_TEST(h2_who_hands_over_is_handed_over_from)
+TEST(h2_who_hands_over_is_handed_over_from)
 {
     handed_over(7);
     hear_follows(s, "k", "m");
@@ -494,13 +486,14 @@ START_TEST(h2_who_hands_over_is_handed_over_from)
               "8.500 > vers follows k\n"
               "8.500 > ping m k\n");
 }
-END_TEST
 
 // --- H2: while the link is down, or has come back ----------------------------------------------
 
+CASE("H2: while the link is down, or has come back");
+
 // The ring of a node that listens may be long over. Words about its old head are no news of the
 // group that it will hear of.
-START_TEST(h2_who_listens_hands_nothing_over)
+TEST(h2_who_listens_hands_nothing_over)
 {
     follows_h(3);
     hear_ping(s, 0, "x h n"); // it has crossed h's beacon: h stands, and x is remembered
@@ -516,9 +509,8 @@ START_TEST(h2_who_listens_hands_nothing_over)
     hear_ping(s, 0, "k h m");
     expect(s, "8.000   J1: k\n");
 }
-END_TEST
 
-START_TEST(h2_whoever_it_hears_of_may_be_gone_already)
+TEST(h2_whoever_it_hears_of_may_be_gone_already)
 {
     at(s, 1);
     link_up(s);
@@ -528,9 +520,10 @@ START_TEST(h2_whoever_it_hears_of_may_be_gone_already)
     hear_hist(s, 0, "h m k");
     ck_speaks_at(6); // a gap after the hist, and k has a place before m's
 }
-END_TEST
 
 // --- H1: what was in flight --------------------------------------------------------------------
+
+CASE("H1: what was in flight");
 
 static const struct {
     double gone, at;
@@ -539,7 +532,7 @@ static const struct {
     {9.999, 11.499 + 12.25}, // k lives: 1.5 gap after the cycle
 };
 
-START_TEST(h1_a_beacon_within_a_gap_was_in_flight_and_is_handed_over_from)
+TEST(h1_a_beacon_within_a_gap_was_in_flight_and_is_handed_over_from, .loops = COUNT(in_flight))
 {
     join(s, "hkn", hear_ping, 0, "h m n k");
     at(s, in_flight[_i].gone);
@@ -549,9 +542,8 @@ START_TEST(h1_a_beacon_within_a_gap_was_in_flight_and_is_handed_over_from)
     expect_line(s, "  F1: k");
     ck_speaks_at(in_flight[_i].at);
 }
-END_TEST
 
-START_TEST(h1_so_was_a_turn_that_the_head_took_after_its_own)
+TEST(h1_so_was_a_turn_that_the_head_took_after_its_own)
 {
     join(s, "hkn", hear_ping, 0, "h m k n");
     at(s, 4);
@@ -561,7 +553,6 @@ START_TEST(h1_so_was_a_turn_that_the_head_took_after_its_own)
     expect_line(s, "  F4: h");
     ck_speaks_at(5.4 + 4.5); // a gap after it; n, which has left the ring, and k are before m
 }
-END_TEST
 
 static void h_takes_another_turn(void)
 {
@@ -601,7 +592,7 @@ static const struct {
     {4, h_is_hinted_to_be_there, 14.25},
 };
 
-START_TEST(h1_what_shows_that_the_head_lives)
+TEST(h1_what_shows_that_the_head_lives, .loops = COUNT(signs_of_life))
 {
     join(s, "hk", hear_ping, 0, "h m k");
     at(s, 4);
@@ -610,7 +601,6 @@ START_TEST(h1_what_shows_that_the_head_lives)
     signs_of_life[_i].say();
     ck_speaks_at(signs_of_life[_i].beacon);
 }
-END_TEST
 
 // m is at place 2, and would speak at 7.
 static const struct {
@@ -624,7 +614,7 @@ static const struct {
     {6, h_is_spoken_for, 7},
 };
 
-START_TEST(h1_a_gap_after_the_hint_all_that_is_heard_of_the_head_does)
+TEST(h1_a_gap_after_the_hint_all_that_is_heard_of_the_head_does, .loops = COUNT(later_signs))
 {
     join(s, "hkn", hear_ping, 0, "h m k n");
     at(s, 4);
@@ -633,9 +623,8 @@ START_TEST(h1_a_gap_after_the_hint_all_that_is_heard_of_the_head_does)
     later_signs[_i].say();
     ck_speaks_at(later_signs[_i].beacon);
 }
-END_TEST
 
-START_TEST(h1_a_head_that_starts_anew_lives)
+TEST(h1_a_head_that_starts_anew_lives)
 {
     join(s, "hk", hear_ping, 0, "h m k");
     script_show_members(s);
@@ -650,10 +639,9 @@ START_TEST(h1_a_head_that_starts_anew_lives)
               "5.250 > vers\n" // M1, J1
               "5.250 > hist h m k\n");
 }
-END_TEST
 
 // m has handed over from h, and so has x, which is better, and was reported gone as well.
-START_TEST(h1_a_hist_that_is_taken_shows_that_its_head_lives)
+TEST(h1_a_hist_that_is_taken_shows_that_its_head_lives)
 {
     join(s, "hkx", hear_ping, 0, "h k m");
     script_show_members(s);
@@ -670,9 +658,10 @@ START_TEST(h1_a_hist_that_is_taken_shows_that_its_head_lives)
               "7.500 slot x: x h k m\n"
               "14.500 > ping m x h k\n"); // in its time
 }
-END_TEST
 
 // --- H2: the modes -----------------------------------------------------------------------------
+
+CASE("H2: the modes");
 
 static void it_is_reported_gone(void)
 {
@@ -705,7 +694,7 @@ static const struct {
     {TAKEOVER_SLOT, it_gives_its_turn_away, 10.5},
 };
 
-START_TEST(h2_when_the_line_may_follow_a_head_that_is_gone)
+TEST(h2_when_the_line_may_follow_a_head_that_is_gone, .loops = COUNT(modes))
 {
     script_config(s)->takeover = modes[_i].takeover;
     script_config(s)->lease_ns = 3 * NS_PER_S;
@@ -717,9 +706,8 @@ START_TEST(h2_when_the_line_may_follow_a_head_that_is_gone)
     }
     ck_speaks_at(modes[_i].at);
 }
-END_TEST
 
-START_TEST(h2_a_lease_that_ends_with_the_slot_is_not_waited_for)
+TEST(h2_a_lease_that_ends_with_the_slot_is_not_waited_for)
 {
     script_config(s)->takeover = TAKEOVER_AFTER_LEASE;
     script_config(s)->lease_ns = 6 * NS_PER_S;
@@ -727,9 +715,10 @@ START_TEST(h2_a_lease_that_ends_with_the_slot_is_not_waited_for)
     gone(s, "h"); // 11
     ck_speaks_at(10.5);
 }
-END_TEST
 
 // --- H3: one that comes back -------------------------------------------------------------------
+
+CASE("H3: one that comes back");
 
 static const struct {
     double gone, here, back; // m is pending from 10.5, tagged from 12 to 20.415
@@ -741,7 +730,7 @@ static const struct {
     {18, 21.1, 0, ""}, // m holds no longer
 };
 
-START_TEST(h3_the_holder_tells_one_that_was_gone_of_its_ring)
+TEST(h3_the_holder_tells_one_that_was_gone_of_its_ring, .loops = COUNT(returns))
 {
     spoke_at_10_5(returns[_i].gone);
     gone(s, "x"); // unknown
@@ -751,9 +740,8 @@ START_TEST(h3_the_holder_tells_one_that_was_gone_of_its_ring)
     here(s, "k", 9);
     expect(s, returns[_i].said);
 }
-END_TEST
 
-START_TEST(h3_once_in_two_gaps)
+TEST(h3_once_in_two_gaps)
 {
     spoke_at_10_5(12.5);
     gone(s, "h");
@@ -763,19 +751,19 @@ START_TEST(h3_once_in_two_gaps)
     here(s, "k", 9);
     expect(s, "15.600 > hist m h k\n");
 }
-END_TEST
 
-START_TEST(h3_not_one_that_was_never_there)
+TEST(h3_not_one_that_was_never_there)
 {
     spoke_at_10_5(16);
     here(s, "x", 9);
     expect(s, "");
 }
-END_TEST
 
 // --- H2: to another by name --------------------------------------------------------------------
 
-START_TEST(h2_the_holder_ends_its_tag_and_names_its_heir)
+CASE("H2: to another by name");
+
+TEST(h2_the_holder_ends_its_tag_and_names_its_heir)
 {
     spoke_at_10_5(13);
     ck_assert(may_give(s, "h"));
@@ -791,9 +779,8 @@ START_TEST(h2_the_holder_ends_its_tag_and_names_its_heir)
               "14.600 ping h\n"
               "14.600 slot h: h m\n");
 }
-END_TEST
 
-START_TEST(h2_who_renews_gives_away_that_turn_as_well)
+TEST(h2_who_renews_gives_away_that_turn_as_well)
 {
     at(s, 1);
     link_up(s);
@@ -805,7 +792,6 @@ START_TEST(h2_who_renews_gives_away_that_turn_as_well)
     expect(s, "13.500 untag handover\n"
               "13.500 > vers heir x\n");
 }
-END_TEST
 
 static void be_pending(void)
 {
@@ -858,7 +844,7 @@ static const struct {
     {have_heard_of_its_readiness, "h", true},
 };
 
-START_TEST(h2_only_a_holder_gives_and_only_to_one_that_may_lead)
+TEST(h2_only_a_holder_gives_and_only_to_one_that_may_lead, .loops = COUNT(heirs))
 {
     join(s, "hk", hear_ping, 0, "h k n m");
     hear_vers(s, "x", 5); // first heard in this slot: not expected
@@ -868,7 +854,6 @@ START_TEST(h2_only_a_holder_gives_and_only_to_one_that_may_lead)
     give(s, heirs[_i].successor);
     ck_assert(has_line(transcript(s), "untag handover") == heirs[_i].may);
 }
-END_TEST
 
 static const struct {
     const char *unready, *gone, *successor;
@@ -882,7 +867,7 @@ static const struct {
     {"", "x", "x", 6.5}, // it is gone
 };
 
-START_TEST(h2_the_heir_is_place_0_and_all_others_stand_one_further_back)
+TEST(h2_the_heir_is_place_0_and_all_others_stand_one_further_back, .loops = COUNT(bequests))
 {
     join(s, "hk", hear_ping, 0, "h m k");
     hear_vers(s, "x", 5); // first heard in this slot: not expected
@@ -896,14 +881,15 @@ START_TEST(h2_the_heir_is_place_0_and_all_others_stand_one_further_back)
     hear_heir(s, "h", bequests[_i].successor);
     ck_speaks_at(bequests[_i].at);
 }
-END_TEST
 
 // --- H2: what is left of a turn -----------------------------------------------------------------
+
+CASE("H2: what is left of a turn");
 
 static void (*const giving[])(struct script *, const char *, const char *) = {hear_heir,
                                                                               hear_left_to};
 
-START_TEST(h2_an_heir_leads_at_once_and_is_pending_for_its_own_turn)
+TEST(h2_an_heir_leads_at_once_and_is_pending_for_its_own_turn, .loops = 2)
 {
     follows_h(5);
     giving[_i](s, "h", "m");
@@ -914,10 +900,9 @@ START_TEST(h2_an_heir_leads_at_once_and_is_pending_for_its_own_turn)
               "6.500 renew slot=2 until=14.915\n"
               "6.500 slot m: m h k\n");
 }
-END_TEST
 
 // With a lease, the heir has to be heard.
-START_TEST(h2_an_heir_leads_when_its_beacon_is_confirmed)
+TEST(h2_an_heir_leads_when_its_beacon_is_confirmed)
 {
     script_config(s)->lease_ns = 3 * NS_PER_S;
     follows_h(5);
@@ -928,9 +913,8 @@ START_TEST(h2_an_heir_leads_when_its_beacon_is_confirmed)
     proof(s, 5);
     ck_assert(is_tagged(s));
 }
-END_TEST
 
-START_TEST(h2_an_heir_that_cannot_lead_any_longer_does_not)
+TEST(h2_an_heir_that_cannot_lead_any_longer_does_not)
 {
     script_config(s)->takeover = TAKEOVER_SLOT; // it speaks in its time
     follows_h(5);
@@ -941,7 +925,6 @@ START_TEST(h2_an_heir_that_cannot_lead_any_longer_does_not)
     expect(s, "32.561 > ping m h k\n"
               "34.061 slot -: m h k\n");
 }
-END_TEST
 
 // h spoke at 2. What was heard of another before -1 was sent so early that h has read it before it
 // led.
@@ -951,7 +934,7 @@ static const struct {
     bool inherits;
 } others_heard[] = {{3, 0, false}, {3, -1, true}};
 
-START_TEST(h2_no_heir_leads_at_once_that_has_heard_another)
+TEST(h2_no_heir_leads_at_once_that_has_heard_another, .loops = COUNT(others_heard))
 {
     join(s, "hk", hear_ping, 0, "h k m");
     at(s, others_heard[_i].heard);
@@ -963,10 +946,9 @@ START_TEST(h2_no_heir_leads_at_once_that_has_heard_another)
     at(s, 8.5);
     ck_assert(is_tagged(s));
 }
-END_TEST
 
 // m knows h's turn only from a hist. h hands over and, believing itself alone, takes another turn.
-START_TEST(h2_a_beacon_after_the_hand_over_begins_a_new_turn)
+TEST(h2_a_beacon_after_the_hand_over_begins_a_new_turn)
 {
     join(s, "h", hear_hist, 0, "h");
     hear_heir(s, "h", "m");
@@ -975,10 +957,9 @@ START_TEST(h2_a_beacon_after_the_hand_over_begins_a_new_turn)
     at(s, 7);
     ck_assert(!is_tagged(s));
 }
-END_TEST
 
 // It has no beacon of its own that the tag rests on. The turn for which it is pending goes by P1.
-START_TEST(h2_an_heir_gives_way_to_any_beacon)
+TEST(h2_an_heir_gives_way_to_any_beacon, .loops = 2)
 {
     bool is_better = _i == 1;
     follows_h(5);
@@ -990,10 +971,9 @@ START_TEST(h2_an_heir_gives_way_to_any_beacon)
     at(s, 6.5);
     ck_assert(is_tagged(s) != is_better);
 }
-END_TEST
 
 // What k's turn has crossed is not known.
-START_TEST(h2_an_heir_waits_that_has_read_the_turn_after_a_sleep)
+TEST(h2_an_heir_waits_that_has_read_the_turn_after_a_sleep)
 {
     follows_h(3);
     sleep_until(s, 13);
@@ -1006,28 +986,27 @@ START_TEST(h2_an_heir_waits_that_has_read_the_turn_after_a_sleep)
     at(s, 17.5);
     ck_assert(is_tagged(s));
 }
-END_TEST
 
-START_TEST(h2_who_ends_gives_its_turn_to_place_0)
+TEST(h2_who_ends_gives_its_turn_to_place_0)
 {
     spoke_at_10_5(13);
     stop(s);
     expect(s, "13.000 untag stop\n"
               "13.000 > vers left heir k\n");
 }
-END_TEST
 
-START_TEST(h2_an_outsider_can_be_the_heir)
+CASE("H2: to another by name");
+
+TEST(h2_an_outsider_can_be_the_heir)
 {
     join(s, "azvdjr", hear_ping, 0, "a");
     at(s, 5);
     hear_heir(s, "a", "m");
     ck_speaks_at(5);
 }
-END_TEST
 
 // H4: nor does another get its place in a table that is full.
-START_TEST(h2_an_heir_is_not_forgotten)
+TEST(h2_an_heir_is_not_forgotten)
 {
     join(s, "hk", hear_ping, 0, "h m k");
     hear_vers(s, "x", 5);
@@ -1040,9 +1019,8 @@ START_TEST(h2_an_heir_is_not_forgotten)
     }
     ck_speaks_at(7);
 }
-END_TEST
 
-START_TEST(h2_an_heir_is_one_for_that_turn_alone)
+TEST(h2_an_heir_is_one_for_that_turn_alone)
 {
     join(s, "hkn", hear_ping, 0, "h m k n");
     at(s, 3);
@@ -1052,144 +1030,4 @@ START_TEST(h2_an_heir_is_one_for_that_turn_alone)
     hear_unready(s, "h");
     gone(s, "n");
     ck_speaks_at(3.2 + 3); // a gap after n's beacon, and k has a place before m's
-}
-END_TEST
-
-// --- The suite ----------------------------------------------------------------------------------
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_h3_when_each_one_speaks(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H2: when each one speaks");
-    tcase_add_test(tcase, h2_place_0_speaks_at_once);
-    tcase_add_test(tcase, h2_but_not_before_it_has_read_what_waits);
-    tcase_add_loop_test(tcase, h2_each_place_comes_a_gap_after_the_one_before, 0, COUNT(places));
-    tcase_add_loop_test(tcase, h2_behind_the_line_stand_those_who_would_be_expected_next, 0,
-                        COUNT(behind));
-    tcase_add_test(tcase, h2_so_they_do_when_the_head_goes_on_living);
-    tcase_add_test(tcase, h2_anybody_else_comes_after_those_spread_over_a_gap);
-    tcase_add_test(tcase, h2_each_at_a_time_of_its_own);
-    tcase_add_loop_test(tcase, h2_only_who_may_lead_speaks, 0, COUNT(readiness));
-    tcase_add_loop_test(tcase, h2_who_cannot_lead_or_is_gone_has_no_place, 0, COUNT(absent));
-    tcase_add_loop_test(tcase, h2_nobody_speaks_within_one_gap_of_the_heads_beacon_or_hist, 0,
-                        COUNT(first_gap));
-    tcase_add_loop_test(tcase, h2_nor_before_it_has_listened, 0, COUNT(while_listening));
-    tcase_add_loop_test(tcase, h2_it_does_so_until_the_end_of_the_turn, 0, COUNT(last_gaps));
-    tcase_add_loop_test(tcase,
-                        h2_a_head_that_does_not_read_it_is_followed_late_in_its_turn_only_in_time,
-                        0, COUNT(deaf_to_follows));
-    tcase_add_loop_test(tcase, h2_the_head_may_say_itself_that_its_turn_is_over, 0, COUNT(words));
-    tcase_add_test(tcase, h2_who_could_not_lead_has_no_turn_to_end);
-    tcase_add_test(tcase, h2_a_turn_that_was_given_up_stays_so);
-    tcase_add_test(tcase, h2_my_own_turn_is_handed_over_by_others);
-    tcase_add_test(tcase, h2_who_hands_over_is_handed_over_from);
-}
-
-static void add_w1_while_beacons_may_cross(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "W1: while beacons may cross");
-    tcase_add_loop_test(tcase,
-                        w1_nobody_speaks_while_its_beacon_might_cross_that_of_another_than_the_head,
-                        0, COUNT(others));
-}
-
-static void add_w2_how_long_it_is_pending(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "W2: how long it is pending");
-    tcase_add_loop_test(tcase,
-                        w2_who_follows_the_head_before_its_time_says_so_and_is_pending_for_a_gap, 0,
-                        COUNT(pending));
-    tcase_add_test(tcase, w2_a_holder_that_is_followed_ends_its_tag);
-    tcase_add_test(tcase, w2_one_that_is_pending_goes_by_the_beacon_that_follows_it);
-    tcase_add_test(tcase, w2_a_turn_in_its_own_time_is_pending_for_a_gap);
-}
-
-static void add_h2_what_is_left(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H2: what is left of a turn");
-    tcase_add_loop_test(tcase, h2_an_heir_leads_at_once_and_is_pending_for_its_own_turn, 0, 2);
-    tcase_add_test(tcase, h2_an_heir_leads_when_its_beacon_is_confirmed);
-    tcase_add_test(tcase, h2_an_heir_that_cannot_lead_any_longer_does_not);
-    tcase_add_loop_test(tcase, h2_no_heir_leads_at_once_that_has_heard_another, 0,
-                        COUNT(others_heard));
-    tcase_add_test(tcase, h2_a_beacon_after_the_hand_over_begins_a_new_turn);
-    tcase_add_loop_test(tcase, h2_an_heir_gives_way_to_any_beacon, 0, 2);
-    tcase_add_test(tcase, h2_an_heir_waits_that_has_read_the_turn_after_a_sleep);
-    tcase_add_test(tcase, h2_who_ends_gives_its_turn_to_place_0);
-}
-
-static void add_h3_while_the_link_is_down_or_has_come_back(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H2: while the link is down, or has come back");
-    tcase_add_test(tcase, h2_who_listens_hands_nothing_over);
-    tcase_add_test(tcase, h2_whoever_it_hears_of_may_be_gone_already);
-}
-
-static void add_h4_what_was_in_flight(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H1: what was in flight");
-    tcase_add_loop_test(tcase, h1_a_beacon_within_a_gap_was_in_flight_and_is_handed_over_from, 0,
-                        COUNT(in_flight));
-    tcase_add_test(tcase, h1_so_was_a_turn_that_the_head_took_after_its_own);
-    tcase_add_loop_test(tcase, h1_what_shows_that_the_head_lives, 0, COUNT(signs_of_life));
-    tcase_add_loop_test(tcase, h1_a_gap_after_the_hint_all_that_is_heard_of_the_head_does, 0,
-                        COUNT(later_signs));
-    tcase_add_test(tcase, h1_a_head_that_starts_anew_lives);
-    tcase_add_test(tcase, h1_a_hist_that_is_taken_shows_that_its_head_lives);
-}
-
-static void add_h6_the_modes(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H2: the modes");
-    tcase_add_loop_test(tcase, h2_when_the_line_may_follow_a_head_that_is_gone, 0, COUNT(modes));
-    tcase_add_test(tcase, h2_a_lease_that_ends_with_the_slot_is_not_waited_for);
-}
-
-static void add_h7_one_that_comes_back(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H3: one that comes back");
-    tcase_add_loop_test(tcase, h3_the_holder_tells_one_that_was_gone_of_its_ring, 0,
-                        COUNT(returns));
-    tcase_add_test(tcase, h3_once_in_two_gaps);
-    tcase_add_test(tcase, h3_not_one_that_was_never_there);
-}
-
-static void add_h8_to_another_by_name(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H2: to another by name");
-    tcase_add_test(tcase, h2_the_holder_ends_its_tag_and_names_its_heir);
-    tcase_add_test(tcase, h2_who_renews_gives_away_that_turn_as_well);
-    tcase_add_loop_test(tcase, h2_only_a_holder_gives_and_only_to_one_that_may_lead, 0,
-                        COUNT(heirs));
-    tcase_add_loop_test(tcase, h2_the_heir_is_place_0_and_all_others_stand_one_further_back, 0,
-                        COUNT(bequests));
-    tcase_add_test(tcase, h2_an_outsider_can_be_the_heir);
-    tcase_add_test(tcase, h2_an_heir_is_not_forgotten);
-    tcase_add_test(tcase, h2_an_heir_is_one_for_that_turn_alone);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("handover");
-    add_h3_when_each_one_speaks(suite);
-    add_w1_while_beacons_may_cross(suite);
-    add_w2_how_long_it_is_pending(suite);
-    add_h2_what_is_left(suite);
-    add_h3_while_the_link_is_down_or_has_come_back(suite);
-    add_h4_what_was_in_flight(suite);
-    add_h6_the_modes(suite);
-    add_h7_one_that_comes_back(suite);
-    add_h8_to_another_by_name(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The known hard cases of doc/protocol, one scenario or two each, but for those that need presence
 // or the roster. Values are 0 where nothing else is said: the name that sorts first is the better.
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
@@ -41,7 +40,10 @@ static void renewing(void)
 
 // --- Frozen and thawed -------------------------------------------------------------------------
 
-START_TEST(a_beacon_with_the_contents_of_the_last_one_read_in_one_instant_with_it_after_a_thaw)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("Frozen and thawed");
+
+TEST(a_beacon_with_the_contents_of_the_last_one_read_in_one_instant_with_it_after_a_thaw)
 {
     join(s, "h", hear_ping, 0, "h m");
     at(s, 10); // m would have spoken at 10.5
@@ -59,9 +61,8 @@ START_TEST(a_beacon_with_the_contents_of_the_last_one_read_in_one_instant_with_i
               "40.000 tag slot=3 until=48.415\n"
               "40.000 slot m: m h\n");
 }
-END_TEST
 
-START_TEST(copies_judged_by_contents_after_a_thaw)
+TEST(copies_judged_by_contents_after_a_thaw)
 {
     join(s, "h", hear_ping, 0, "h m");
     at(s, 3);
@@ -76,9 +77,8 @@ START_TEST(copies_judged_by_contents_after_a_thaw)
               "23.000 tag slot=3 until=31.415\n"
               "23.000 slot m: m h\n");
 }
-END_TEST
 
-START_TEST(a_tagged_node_reads_copies_after_a_thaw)
+TEST(a_tagged_node_reads_copies_after_a_thaw)
 {
     tagged(13);
     sleep_until(s, 40);
@@ -92,9 +92,8 @@ START_TEST(a_tagged_node_reads_copies_after_a_thaw)
               "41.500 ping h\n"
               "41.500 slot h: h m\n");
 }
-END_TEST
 
-START_TEST(a_frozen_node_whose_own_deadline_passed)
+TEST(a_frozen_node_whose_own_deadline_passed)
 {
     join(s, "hn", hear_ping, 0, "h n m");
     at(s, 10);
@@ -108,9 +107,8 @@ START_TEST(a_frozen_node_whose_own_deadline_passed)
               "15.500 ping n\n"
               "15.500 slot n: n h\n");
 }
-END_TEST
 
-START_TEST(a_frozen_node_whose_own_deadline_passed_speaks_one_gap_later_when_nobody_did)
+TEST(a_frozen_node_whose_own_deadline_passed_speaks_one_gap_later_when_nobody_did)
 {
     join(s, "hn", hear_ping, 0, "h n m");
     at(s, 10);
@@ -123,9 +121,8 @@ START_TEST(a_frozen_node_whose_own_deadline_passed_speaks_one_gap_later_when_nob
               "17.000 tag slot=2 until=25.415\n"
               "17.000 slot m: m h n\n");
 }
-END_TEST
 
-START_TEST(a_frozen_node_that_was_pending_leads_nothing)
+TEST(a_frozen_node_that_was_pending_leads_nothing)
 {
     tagged(11);
     sleep_until(s, 12.8);
@@ -133,14 +130,15 @@ START_TEST(a_frozen_node_that_was_pending_leads_nothing)
     at(s, 24);
     expect(s, "12.800   J4\n");
 }
-END_TEST
 
 // --- A newcomer --------------------------------------------------------------------------------
+
+CASE("A newcomer");
 
 // Sent before n spoke; h and k are better than n. They tell nothing that n's beacon did not.
 static const char *const older[] = {"h k f", "k f n h"};
 
-START_TEST(an_answer_that_would_pull_a_newcomer_back_to_an_older_head)
+TEST(an_answer_that_would_pull_a_newcomer_back_to_an_older_head, .loops = COUNT(older))
 {
     join(s, "", hear_ping, 0, "n h k f");
     hear_hist(s, 0, older[_i]);
@@ -148,7 +146,6 @@ START_TEST(an_answer_that_would_pull_a_newcomer_back_to_an_older_head)
     expect(s, "3.500 ping n\n"
               "3.500 slot n: n h k f\n");
 }
-END_TEST
 
 // The outcome of m's renewal, of 13.08, when the beacon of another crosses it at 13.5. The other
 // has heard of nobody, and is an island of its own ("a", "x"); or it is a newcomer that heard m's
@@ -174,7 +171,7 @@ static const struct {
             "13.500 detag by x\n"},
 };
 
-START_TEST(a_renewal_that_crosses_a_newcomer)
+TEST(a_renewal_that_crosses_a_newcomer, .loops = COUNT(newcomers))
 {
     renewing();
     at(s, 13.5);
@@ -182,7 +179,6 @@ START_TEST(a_renewal_that_crosses_a_newcomer)
     at(s, 14.9);
     expect(s, newcomers[_i].transcript);
 }
-END_TEST
 
 // The newcomer heard the first beacon of the lone one at once, and spoke at 13.25, before it heard
 // the second one, of 13.08; these two beacons are under way for so long. Two are never tagged.
@@ -219,7 +215,7 @@ static void cross(const char *newcomer, double renewal_s, double beacon_s)
 
 static const char *const newcomer_names[] = {"a", "x"}; // the better one, and the worse
 
-START_TEST(a_lone_nodes_renewal_that_crosses_a_newcomers_beacon)
+TEST(a_lone_nodes_renewal_that_crosses_a_newcomers_beacon, .loops = COUNT(newcomer_names))
 {
     for (int renewal_ds = 2; renewal_ds < 15; renewal_ds++) {
         for (int beacon_ds = 0; beacon_ds < 15; beacon_ds++) {
@@ -229,9 +225,10 @@ START_TEST(a_lone_nodes_renewal_that_crosses_a_newcomers_beacon)
         }
     }
 }
-END_TEST
 
 // --- Who follows whom --------------------------------------------------------------------------
+
+CASE("Who follows whom");
 
 // A hist that names m as predecessor does not end m's tag. The hist may speak of m's turn before.
 // Otherwise m will hear the beacon that the hist speaks of, and that one ends the tag.
@@ -244,7 +241,7 @@ static const struct {
     {"h", "h m", "h m", 20.4},
 };
 
-START_TEST(a_hist_that_names_me_as_predecessor_while_i_am_tagged)
+TEST(a_hist_that_names_me_as_predecessor_while_i_am_tagged, .loops = COUNT(while_tagged))
 {
     join(s, while_tagged[_i].ours, hear_ping, 0, while_tagged[_i].ring);
     at(s, while_tagged[_i].at);
@@ -253,9 +250,8 @@ START_TEST(a_hist_that_names_me_as_predecessor_while_i_am_tagged)
     at(s, 20.415);
     expect(s, "20.415 untag end\n");
 }
-END_TEST
 
-START_TEST(a_ring_whose_contents_repeat_every_few_slots)
+TEST(a_ring_whose_contents_repeat_every_few_slots)
 {
     join(s, "hk", hear_ping, 0, "h k");
     enable(s, false);
@@ -271,9 +267,8 @@ START_TEST(a_ring_whose_contents_repeat_every_few_slots)
         expect_line(s, "  F1: h");
     }
 }
-END_TEST
 
-START_TEST(a_ring_whose_contents_repeat_every_few_slots_and_a_beacon_is_lost)
+TEST(a_ring_whose_contents_repeat_every_few_slots_and_a_beacon_is_lost)
 {
     join(s, "hk", hear_ping, 0, "h k");
     enable(s, false);
@@ -285,9 +280,8 @@ START_TEST(a_ring_whose_contents_repeat_every_few_slots_and_a_beacon_is_lost)
               "20.500 ping h\n"
               "20.500 slot h: h\n");
 }
-END_TEST
 
-START_TEST(a_beacon_in_flight_when_its_sender_died)
+TEST(a_beacon_in_flight_when_its_sender_died)
 {
     join(s, "hnk", hear_ping, 0, "h n m k");
     at(s, 10.5);
@@ -301,7 +295,6 @@ START_TEST(a_beacon_in_flight_when_its_sender_died)
               "20.500 tag slot=3 until=28.915\n"
               "20.500 slot m: m k h n\n");
 }
-END_TEST
 
 // x spoke in h's place, or after it. It has h at the end of its ring, from h's turn before.
 static const struct {
@@ -315,7 +308,8 @@ static const struct {
     {hear_ping, 9, 10.5, "slot x: x k n m h full"}, // the next turn, or one later
 };
 
-START_TEST(n_just_above_nodes_where_my_head_stands_again_at_the_end_of_the_history)
+TEST(n_just_above_nodes_where_my_head_stands_again_at_the_end_of_the_history,
+     .loops = COUNT(in_its_place))
 {
     join(s, "", hear_ping, 0, "h k n m");
     at(s, in_its_place[_i].at);
@@ -325,9 +319,8 @@ START_TEST(n_just_above_nodes_where_my_head_stands_again_at_the_end_of_the_histo
     at(s, in_its_place[_i].until);
     expect_line(s, in_its_place[_i].then);
 }
-END_TEST
 
-START_TEST(one_lost_beacon_in_a_large_group)
+TEST(one_lost_beacon_in_a_large_group)
 {
     join(s, "abcdefghijkl", hear_ping, 0, "a b c d e");
     at(s, 19); // e spoke at 10.5, unheard by this outsider
@@ -337,65 +330,4 @@ START_TEST(one_lost_beacon_in_a_large_group)
     expect(s, "19.000   F1: d\n"
               "20.500 ping d\n"
               "20.500 slot d: d e a b c full\n");
-}
-END_TEST
-
-// --- The suite --------------------------------------------------------------------------------
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_frozen_and_thawed(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "Frozen and thawed");
-    tcase_add_test(
-        tcase, a_beacon_with_the_contents_of_the_last_one_read_in_one_instant_with_it_after_a_thaw);
-    tcase_add_test(tcase, copies_judged_by_contents_after_a_thaw);
-    tcase_add_test(tcase, a_tagged_node_reads_copies_after_a_thaw);
-    tcase_add_test(tcase, a_frozen_node_whose_own_deadline_passed);
-    tcase_add_test(tcase,
-                   a_frozen_node_whose_own_deadline_passed_speaks_one_gap_later_when_nobody_did);
-    tcase_add_test(tcase, a_frozen_node_that_was_pending_leads_nothing);
-}
-
-static void add_a_newcomer(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "A newcomer");
-    tcase_add_loop_test(tcase, an_answer_that_would_pull_a_newcomer_back_to_an_older_head, 0,
-                        COUNT(older));
-    tcase_add_loop_test(tcase, a_renewal_that_crosses_a_newcomer, 0, COUNT(newcomers));
-    tcase_add_loop_test(tcase, a_lone_nodes_renewal_that_crosses_a_newcomers_beacon, 0,
-                        COUNT(newcomer_names));
-}
-
-static void add_who_follows_whom(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "Who follows whom");
-    tcase_add_loop_test(tcase, a_hist_that_names_me_as_predecessor_while_i_am_tagged, 0,
-                        COUNT(while_tagged));
-    tcase_add_test(tcase, a_ring_whose_contents_repeat_every_few_slots);
-    tcase_add_test(tcase, a_ring_whose_contents_repeat_every_few_slots_and_a_beacon_is_lost);
-    tcase_add_test(tcase, a_beacon_in_flight_when_its_sender_died);
-    tcase_add_loop_test(tcase,
-                        n_just_above_nodes_where_my_head_stands_again_at_the_end_of_the_history, 0,
-                        COUNT(in_its_place));
-    tcase_add_test(tcase, one_lost_beacon_in_a_large_group);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("hard-cases");
-    add_frozen_and_thawed(suite);
-    add_a_newcomer(suite);
-    add_who_follows_whom(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // What the results of a check of a service come to.
-#include <check.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "daemon/hooks/health.h"
+#include "harness/test.h"
+
+CASE("health");
 
 // Results, + and -, and the verdict after each: F fit, u unfit.
 static const struct {
@@ -17,7 +18,7 @@ static const struct {
     {2, 3, "-+-++", "uuuuF"},
 };
 
-START_TEST(so_many_in_a_row_change_the_verdict)
+TEST(so_many_in_a_row_change_the_verdict, .loops = sizeof series / sizeof *series)
 {
     struct health_state state = {.rise = series[_i].rise, .fall = series[_i].fall};
     for (size_t i = 0; i < strlen(series[_i].results); i++) {
@@ -27,19 +28,4 @@ START_TEST(so_many_in_a_row_change_the_verdict)
         ck_assert(is_new ==
                   (i == 0 || state.is_healthy != was_healthy)); // the first is always told
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("health");
-    TCase *tests = tcase_create("health");
-    tcase_add_loop_test(tests, so_many_in_a_row_change_the_verdict, 0,
-                        sizeof series / sizeof *series);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
