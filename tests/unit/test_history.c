@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The hists that a node sends: who answers a newcomer (J1) or the other side of a healed split
 // (F3), when, and when not; and how often it defends its own turn (F2).
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
@@ -99,27 +98,27 @@ static void ck_answers_by_place(void (*happens)(void), const struct place *place
     ck_hists(6, expected);
 }
 
-START_TEST(f3_the_ring_answers_one_after_the_other)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("Staggering");
+
+TEST(f3_the_ring_answers_one_after_the_other, .loops = COUNT(places))
 {
     ck_answers_by_place(meet, &places[_i]);
 }
-END_TEST
 
-START_TEST(j1_the_ring_answers_one_after_the_other)
+TEST(j1_the_ring_answers_one_after_the_other, .loops = COUNT(places))
 {
     ck_answers_by_place(newcomer, &places[_i]);
 }
-END_TEST
 
-START_TEST(the_head_answers_at_once)
+TEST(the_head_answers_at_once, .loops = COUNT(either))
 {
     tagged();
     either[_i].happens();
     ck_hists(13, "13.000 > hist m h k\n");
 }
-END_TEST
 
-START_TEST(a_hist_names_the_whole_ring_however_small_splits_is)
+TEST(a_hist_names_the_whole_ring_however_small_splits_is, .loops = COUNT(either))
 {
     script_config(s)->params.nodes = 8;
     script_config(s)->params.splits = 1;
@@ -128,11 +127,10 @@ START_TEST(a_hist_names_the_whole_ring_however_small_splits_is)
     either[_i].happens();
     ck_hists(5, "4.750 > hist h m k n o p q\n");
 }
-END_TEST
 
 // A frame of 36, the value, and three bytes a name: what does not fit is left out from its end, but
 // never the head.
-START_TEST(a_hist_leaves_out_what_does_not_fit)
+TEST(a_hist_leaves_out_what_does_not_fit, .loops = 3)
 {
     static const struct {
         size_t packet_max;
@@ -146,11 +144,10 @@ START_TEST(a_hist_leaves_out_what_does_not_fit)
     newcomer();
     ck_hists(5, rows[_i].hist);
 }
-END_TEST
 
 // The hist of another may be older than the newcomer, so the head answers all the same. The head
 // answers no more than once in a gap.
-START_TEST(j1_the_head_answers_whatever_others_say)
+TEST(j1_the_head_answers_whatever_others_say)
 {
     tagged();
     hear_hist(s, 0, "m h k");
@@ -164,35 +161,31 @@ START_TEST(j1_the_head_answers_whatever_others_say)
               "14.500 > vers\n"
               "14.500 > hist m h k\n");
 }
-END_TEST
 
-START_TEST(j1_the_answer_has_the_value_of_the_head)
+TEST(j1_the_answer_has_the_value_of_the_head)
 {
     follows_h();
     newcomer();
     ck_hists(6, "5.125 > hist h k m n\n");
     ck_assert_int_eq(sent_value(s), 5);
 }
-END_TEST
 
-START_TEST(f3_the_side_that_lost_tells_of_its_old_head_and_of_its_value)
+TEST(f3_the_side_that_lost_tells_of_its_old_head_and_of_its_value)
 {
     follows_h();
     meet();
     ck_hists(6, "5.125 > hist h k m n\n");
     ck_assert_int_eq(sent_value(s), 5);
 }
-END_TEST
 
-START_TEST(f3_not_when_a_hist_tells_of_the_other_side)
+TEST(f3_not_when_a_hist_tells_of_the_other_side)
 {
     follows_h();
     hear_hist(s, 9, "a y");
     ck_hists(6, "");
 }
-END_TEST
 
-START_TEST(f3_after_which_newcomers_are_told_of_the_new_ring)
+TEST(f3_after_which_newcomers_are_told_of_the_new_ring)
 {
     follows_h();
     hear_ping(s, 9, "a m");
@@ -201,9 +194,8 @@ START_TEST(f3_after_which_newcomers_are_told_of_the_new_ring)
     ck_hists(8, "6.750 > hist a m k n\n");
     ck_assert_int_eq(sent_value(s), 9);
 }
-END_TEST
 
-START_TEST(an_answer_that_waits_is_not_put_off_by_a_newcomer)
+TEST(an_answer_that_waits_is_not_put_off_by_a_newcomer, .loops = COUNT(either))
 {
     follows_h();
     either[_i].happens();
@@ -211,18 +203,18 @@ START_TEST(an_answer_that_waits_is_not_put_off_by_a_newcomer)
     newcomer();
     ck_hists(8, "5.125 > hist h k m n\n");
 }
-END_TEST
 
-START_TEST(f3_nor_replaced_by_the_answer_to_one)
+TEST(f3_nor_replaced_by_the_answer_to_one)
 {
     follows_h();
     hear_ping(s, 9, "a m");
     newcomer();
     ck_hists(8, "5.125 > hist h k m n\n");
 }
-END_TEST
 
 // --- An answer that is dropped -----------------------------------------------------------------
+
+CASE("An answer that is dropped");
 
 static void hear_a_turn(void)
 {
@@ -276,64 +268,57 @@ static void ck_drops(void (*reason)(void), void (*happens)(void))
     ck_hists(13, "");
 }
 
-START_TEST(j1_an_answer_is_not_needed_any_more)
+TEST(j1_an_answer_is_not_needed_any_more, .loops = COUNT(drops))
 {
     ck_drops(newcomer, drops[_i].to_newcomer);
 }
-END_TEST
 
-START_TEST(f3_an_answer_is_not_needed_any_more)
+TEST(f3_an_answer_is_not_needed_any_more, .loops = COUNT(drops))
 {
     ck_drops(meet, drops[_i].of_islands);
 }
-END_TEST
 
-START_TEST(an_own_turn_is_an_answer)
+TEST(an_own_turn_is_an_answer)
 {
     follows_h();
     at(s, 14.5);
     newcomer();
     ck_hists(18, "");
 }
-END_TEST
 
-START_TEST(j4_a_node_that_woke_late_drops_its_answer)
+TEST(j4_a_node_that_woke_late_drops_its_answer, .loops = COUNT(either))
 {
     follows_h();
     either[_i].happens();
     sleep_until(s, 5.125 + 0.751);
     ck_hists(10, "");
 }
-END_TEST
 
-START_TEST(f3_somebody_of_the_old_ring_has_answered)
+TEST(f3_somebody_of_the_old_ring_has_answered)
 {
     follows_h();
     hear_ping(s, 9, "a y");
     hear_hist(s, 5, "h k m n");
     ck_hists(8, "");
 }
-END_TEST
 
-START_TEST(f3_a_hist_about_the_new_head_is_no_answer_for_the_old_one)
+TEST(f3_a_hist_about_the_new_head_is_no_answer_for_the_old_one)
 {
     follows_h();
     hear_ping(s, 9, "a y");
     hear_hist(s, 9, "a y");
     ck_hists(8, "5.125 > hist h k m n\n");
 }
-END_TEST
 
-START_TEST(a_hist_about_another_head_is_no_answer)
+TEST(a_hist_about_another_head_is_no_answer, .loops = COUNT(either))
 {
     follows_h();
     either[_i].happens();
     hear_hist(s, 0, "k m");
     ck_hists(8, "5.125 > hist h k m n\n");
 }
-END_TEST
 
-START_TEST(a_copy_of_the_heads_beacon_is_no_answer)
+TEST(a_copy_of_the_heads_beacon_is_no_answer, .loops = COUNT(either))
 {
     join(s, "", hear_ping, 5, "h k m n");
     either[_i].happens();
@@ -341,9 +326,10 @@ START_TEST(a_copy_of_the_heads_beacon_is_no_answer)
     hear_ping(s, 5, "h k m n");
     ck_hists(8, "3.125 > hist h k m n\n");
 }
-END_TEST
 
 // --- How often ---------------------------------------------------------------------------------
+
+CASE("How often");
 
 // Whether m tells two islands of h, if it met one then; a hist about h was heard at 4.
 static const struct {
@@ -355,7 +341,7 @@ static const struct {
     {7, "8.125 > hist h k m n\n"},
 };
 
-START_TEST(f3_once_in_two_gap_about_a_head_whoever_told)
+TEST(f3_once_in_two_gap_about_a_head_whoever_told, .loops = COUNT(met))
 {
     follows_h();
     hear_the_answer();
@@ -363,7 +349,6 @@ START_TEST(f3_once_in_two_gap_about_a_head_whoever_told)
     meet();
     ck_hists(14, met[_i].hists);
 }
-END_TEST
 
 // h, of which m has told at 5.125, has come back by a better beacon, and is beaten once more.
 static const struct {
@@ -374,7 +359,7 @@ static const struct {
     {8.125, "9.250 > hist h k m n y\n"},
 };
 
-START_TEST(f3_once_in_two_gap_myself)
+TEST(f3_once_in_two_gap_myself, .loops = COUNT(myself))
 {
     follows_h();
     meet();
@@ -385,9 +370,8 @@ START_TEST(f3_once_in_two_gap_myself)
     hear_ping(s, 11, "b z");
     ck_hists(12, myself[_i].hists);
 }
-END_TEST
 
-START_TEST(f3_is_not_put_off_by_copies)
+TEST(f3_is_not_put_off_by_copies)
 {
     follows_h();
     for (int half = 8; half <= 10; half++) {
@@ -396,18 +380,16 @@ START_TEST(f3_is_not_put_off_by_copies)
     }
     ck_hists(9, "5.125 > hist h k m n\n");
 }
-END_TEST
 
-START_TEST(f3_one_that_is_not_ready_any_longer_says_nothing)
+TEST(f3_one_that_is_not_ready_any_longer_says_nothing, .loops = COUNT(either))
 {
     follows_h();
     either[_i].happens();
     set_value(s, -1);
     ck_hists(9, "");
 }
-END_TEST
 
-START_TEST(f3_each_head_counts_by_itself)
+TEST(f3_each_head_counts_by_itself)
 {
     follows_h();
     at(s, 9);
@@ -416,7 +398,6 @@ START_TEST(f3_each_head_counts_by_itself)
     meet();
     ck_hists(14, "10.312 > hist n h k m\n");
 }
-END_TEST
 
 // When m answers one who started then; a hist about h was heard at 4.
 static const struct {
@@ -428,7 +409,7 @@ static const struct {
     {4.5, "5.625 > hist h k m n\n"},
 };
 
-START_TEST(j1_once_in_a_gap_since_the_newcomer_listens_from_now_on)
+TEST(j1_once_in_a_gap_since_the_newcomer_listens_from_now_on, .loops = COUNT(started))
 {
     follows_h();
     hear_the_answer();
@@ -436,7 +417,6 @@ START_TEST(j1_once_in_a_gap_since_the_newcomer_listens_from_now_on)
     newcomer();
     ck_hists(8, started[_i].hists);
 }
-END_TEST
 
 // m is the head since 10.5.
 static void spoke(void)
@@ -471,7 +451,7 @@ static const struct {
     {hear_of_me, ""},
 };
 
-START_TEST(f2_the_head_defends_its_turn_once_in_two_gap)
+TEST(f2_the_head_defends_its_turn_once_in_two_gap, .loops = COUNT(told))
 {
     spoke();
     told[_i].happens();
@@ -482,9 +462,10 @@ START_TEST(f2_the_head_defends_its_turn_once_in_two_gap)
     collide();
     ck_hists(13.6, "13.600 > hist m h k\n");
 }
-END_TEST
 
 // --- Quiet -------------------------------------------------------------------------------------
+
+CASE("Quiet");
 
 // J5: another of my name, so that m is quiet for 2 gap.
 static void fall_quiet(void)
@@ -492,16 +473,15 @@ static void fall_quiet(void)
     hear_ping(s, 0, "m y");
 }
 
-START_TEST(an_answer_waits_until_i_may_speak)
+TEST(an_answer_waits_until_i_may_speak, .loops = COUNT(either))
 {
     follows_h();
     fall_quiet();
     either[_i].happens();
     ck_hists(10, "7.000 > hist h k m n\n");
 }
-END_TEST
 
-START_TEST(f2_a_head_that_must_not_speak_defends_nothing)
+TEST(f2_a_head_that_must_not_speak_defends_nothing)
 {
     spoke();
     fall_quiet();
@@ -511,80 +491,4 @@ START_TEST(f2_a_head_that_must_not_speak_defends_nothing)
     at(s, 13.6);
     collide();
     ck_hists(13.6, "13.600 > hist m h k\n");
-}
-END_TEST
-
-// --- The suite --------------------------------------------------------------------------------
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_staggering(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "Staggering");
-    tcase_add_loop_test(tcase, f3_the_ring_answers_one_after_the_other, 0, COUNT(places));
-    tcase_add_loop_test(tcase, j1_the_ring_answers_one_after_the_other, 0, COUNT(places));
-    tcase_add_loop_test(tcase, the_head_answers_at_once, 0, COUNT(either));
-    tcase_add_loop_test(tcase, a_hist_names_the_whole_ring_however_small_splits_is, 0,
-                        COUNT(either));
-    tcase_add_loop_test(tcase, a_hist_leaves_out_what_does_not_fit, 0, 3);
-    tcase_add_test(tcase, j1_the_answer_has_the_value_of_the_head);
-    tcase_add_test(tcase, j1_the_head_answers_whatever_others_say);
-    tcase_add_test(tcase, f3_the_side_that_lost_tells_of_its_old_head_and_of_its_value);
-    tcase_add_test(tcase, f3_not_when_a_hist_tells_of_the_other_side);
-    tcase_add_test(tcase, f3_after_which_newcomers_are_told_of_the_new_ring);
-    tcase_add_loop_test(tcase, an_answer_that_waits_is_not_put_off_by_a_newcomer, 0, COUNT(either));
-    tcase_add_test(tcase, f3_nor_replaced_by_the_answer_to_one);
-}
-
-static void add_an_answer_that_is_dropped(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "An answer that is dropped");
-    tcase_add_loop_test(tcase, j1_an_answer_is_not_needed_any_more, 0, COUNT(drops));
-    tcase_add_loop_test(tcase, f3_an_answer_is_not_needed_any_more, 0, COUNT(drops));
-    tcase_add_test(tcase, an_own_turn_is_an_answer);
-    tcase_add_loop_test(tcase, j4_a_node_that_woke_late_drops_its_answer, 0, COUNT(either));
-    tcase_add_test(tcase, f3_somebody_of_the_old_ring_has_answered);
-    tcase_add_test(tcase, f3_a_hist_about_the_new_head_is_no_answer_for_the_old_one);
-    tcase_add_loop_test(tcase, a_hist_about_another_head_is_no_answer, 0, COUNT(either));
-    tcase_add_loop_test(tcase, a_copy_of_the_heads_beacon_is_no_answer, 0, COUNT(either));
-}
-
-static void add_how_often(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "How often");
-    tcase_add_loop_test(tcase, f3_once_in_two_gap_about_a_head_whoever_told, 0, COUNT(met));
-    tcase_add_loop_test(tcase, f3_once_in_two_gap_myself, 0, COUNT(myself));
-    tcase_add_test(tcase, f3_each_head_counts_by_itself);
-    tcase_add_test(tcase, f3_is_not_put_off_by_copies);
-    tcase_add_loop_test(tcase, f3_one_that_is_not_ready_any_longer_says_nothing, 0, COUNT(either));
-    tcase_add_loop_test(tcase, j1_once_in_a_gap_since_the_newcomer_listens_from_now_on, 0,
-                        COUNT(started));
-    tcase_add_loop_test(tcase, f2_the_head_defends_its_turn_once_in_two_gap, 0, COUNT(told));
-}
-
-static void add_quiet(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "Quiet");
-    tcase_add_loop_test(tcase, an_answer_waits_until_i_may_speak, 0, COUNT(either));
-    tcase_add_test(tcase, f2_a_head_that_must_not_speak_defends_nothing);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("answer");
-    add_staggering(suite);
-    add_an_answer_that_is_dropped(suite);
-    add_how_often(suite);
-    add_quiet(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

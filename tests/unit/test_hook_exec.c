@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Programs beside the agent, which are really run here: how they begin, how they are ended, and
 // that those for events are run in order, and none is lost.
-#include <check.h>
 #include <fcntl.h>
 #include <malloc.h>
 #include <signal.h>
@@ -16,6 +15,7 @@
 #include "daemon/base/log.h"
 #include "daemon/hooks/child.h"
 #include "daemon/hooks/hook_exec.h"
+#include "harness/test.h"
 
 enum { CHANGES = 1000, SHOWN = 32 * 1024 };
 
@@ -87,7 +87,10 @@ static const char *run(const char *command, const char *input, int64_t timeout_m
     return text.text;
 }
 
-START_TEST(its_end_is_told)
+FIXTURE(.set_up = setup, .tear_down = teardown, .timeout_s = 60);
+CASE("programs");
+
+TEST(its_end_is_told)
 {
     char *const words[] = {"/nowhere/x", NULL};
     const struct child_options plan = {.words = words, .environment = environ, .timeout_ms = 5000};
@@ -98,10 +101,9 @@ START_TEST(its_end_is_told)
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_str_eq(child_text(&result).text, "cannot be run: No such file or directory");
 }
-END_TEST
 
 // It may be read again, from /dev/stdin too, and what is written is not waited for.
-START_TEST(its_input_is_a_line_of_any_length)
+TEST(its_input_is_a_line_of_any_length)
 {
     char *line = malloc(200001);
     memset(line, 'x', 200000);
@@ -112,9 +114,8 @@ START_TEST(its_input_is_a_line_of_any_length)
     ck_assert_str_eq(run("read x", NULL, 20000), "exited with status 1"); // there is none
     free(line);
 }
-END_TEST
 
-START_TEST(it_has_no_descriptor_and_no_signal_of_ours)
+TEST(it_has_no_descriptor_and_no_signal_of_ours)
 {
     int fd = open("/dev/null", O_RDONLY); // as a library might
     signal(SIGPIPE, SIG_IGN);
@@ -126,7 +127,6 @@ START_TEST(it_has_no_descriptor_and_no_signal_of_ours)
     ck_assert_uint_eq(strtoull(ignored + strlen("SigIgn:\t"), NULL, 16) & 0x7fffffff, 0);
     close(fd);
 }
-END_TEST
 
 // Ends what it has started too, whether or not that obeys. What stays alive would hold the pipe.
 static const char *const stubborn[] = {
@@ -135,7 +135,7 @@ static const char *const stubborn[] = {
     "trap '' TERM; for i in $(seq 30000); do sleep 0.01; done",
 };
 
-START_TEST(its_group_is_ended_when_its_time_is_over)
+TEST(its_group_is_ended_when_its_time_is_over, .loops = sizeof stubborn / sizeof *stubborn)
 {
     char fifo[64], command[200], byte;
     snprintf(fifo, sizeof fifo, "%s.fifo", path);
@@ -148,16 +148,14 @@ START_TEST(its_group_is_ended_when_its_time_is_over)
     close(fd);
     unlink(fifo);
 }
-END_TEST
 
-START_TEST(one_that_is_killed_is_not_heard_of)
+TEST(one_that_is_killed_is_not_heard_of)
 {
     int before = results;
     child_kill(start("sleep 1000", NULL, 20000));
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_int_eq(results, before);
 }
-END_TEST
 
 // --- Those for events ----------------------------------------------------------------------------
 
@@ -192,7 +190,7 @@ static void change_roles(struct hook_exec *programs)
     }
 }
 
-START_TEST(a_thousand_role_changes_are_told_in_order_and_none_is_lost)
+TEST(a_thousand_role_changes_are_told_in_order_and_none_is_lost)
 {
     struct hook_exec *programs =
         make("tag,untag=echo $ACTOR_EVENT $ACTOR_SLOT >>$OUT", "steady=echo never >>$OUT");
@@ -217,9 +215,8 @@ START_TEST(a_thousand_role_changes_are_told_in_order_and_none_is_lost)
     free(expected);
     end(programs);
 }
-END_TEST
 
-START_TEST(one_runs_at_a_time_and_one_that_fails_holds_up_nobody)
+TEST(one_runs_at_a_time_and_one_that_fails_holds_up_nobody)
 {
     struct hook_exec *programs =
         make("*=echo a >>$OUT; sleep 0.02; echo b >>$OUT; false", "tag=echo c >>$OUT");
@@ -229,7 +226,6 @@ START_TEST(one_runs_at_a_time_and_one_that_fails_holds_up_nobody)
     ck_assert_str_eq(written(), "a\nb\nc\na\nb\n");
     end(programs);
 }
-END_TEST
 
 static void on_timer(uv_timer_t *timer)
 {
@@ -237,7 +233,7 @@ static void on_timer(uv_timer_t *timer)
     uv_close((uv_handle_t *)timer, NULL);
 }
 
-START_TEST(an_event_waits_while_the_system_lacks_something)
+TEST(an_event_waits_while_the_system_lacks_something)
 {
     struct hook_exec *programs = make("tag=echo a >>$OUT", "tag=echo b >>$OUT");
     struct rlimit limit, none;
@@ -253,28 +249,4 @@ START_TEST(an_event_waits_while_the_system_lacks_something)
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_str_eq(written(), "a\nb\n");
     end(programs);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("programs");
-    TCase *tests = tcase_create("programs");
-    tcase_add_checked_fixture(tests, setup, teardown);
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, its_end_is_told);
-    tcase_add_test(tests, its_input_is_a_line_of_any_length);
-    tcase_add_test(tests, it_has_no_descriptor_and_no_signal_of_ours);
-    tcase_add_loop_test(tests, its_group_is_ended_when_its_time_is_over, 0,
-                        sizeof stubborn / sizeof *stubborn);
-    tcase_add_test(tests, one_that_is_killed_is_not_heard_of);
-    tcase_add_test(tests, a_thousand_role_changes_are_told_in_order_and_none_is_lost);
-    tcase_add_test(tests, one_runs_at_a_time_and_one_that_fails_holds_up_nobody);
-    tcase_add_test(tests, an_event_waits_while_the_system_lacks_something);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

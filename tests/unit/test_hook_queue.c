@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 // What programs are told of events: which wait, what is left out when too many do, which roles are
 // told again, and in what words.
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "daemon/hooks/hook_event.h"
 #include "daemon/hooks/hook_queue.h"
+#include "harness/test.h"
 
 static struct hook_queue queue;
 static struct role_state roles;
@@ -78,13 +78,15 @@ static void teardown(void)
 
 // --- The queue -----------------------------------------------------------------------------------
 
-START_TEST(events_keep_their_order)
+FIXTURE(.set_up = setup, .tear_down = teardown);
+CASE("hooks");
+
+TEST(events_keep_their_order)
 {
     put("tag:1 join:2 renew:3 untag:4 steady:5 join:6 unsteady:7 tag:8");
     ck_assert_str_eq(take(9), "tag:1 join:2 renew:3 untag:4 steady:5 join:6 unsteady:7 tag:8");
     ck_assert_int_eq(queue.count, 0);
 }
-END_TEST
 
 // Fills the queue up with turns behind `words`.
 static void fill(const char *words)
@@ -95,7 +97,7 @@ static void fill(const char *words)
     }
 }
 
-START_TEST(a_thousand_wait_and_none_is_lost)
+TEST(a_thousand_wait_and_none_is_lost)
 {
     bool is_in_order = true;
     fill("tag:0 untag:1");
@@ -108,7 +110,6 @@ START_TEST(a_thousand_wait_and_none_is_lost)
     }
     ck_assert(is_in_order);
 }
-END_TEST
 
 // What is left out when one more comes to a queue that begins so.
 static const struct {
@@ -129,7 +130,7 @@ static const struct {
     {"ping:0 slot:1 slot:2 tag:3 untag:4", "ping:0 slot:2 tag:3", 1},
 };
 
-START_TEST(beyond_it_whole_pairs_are_left_out)
+TEST(beyond_it_whole_pairs_are_left_out, .loops = sizeof full / sizeof *full)
 {
     fill(full[_i].first);
     put("tag:last");
@@ -145,9 +146,8 @@ START_TEST(beyond_it_whole_pairs_are_left_out)
     }
     ck_assert_str_eq(take(1), "tag:last");
 }
-END_TEST
 
-START_TEST(memory_is_bounded_and_what_is_told_stays_in_turn)
+TEST(memory_is_bounded_and_what_is_told_stays_in_turn)
 {
     enum { ALL = 10 * HOOK_QUEUE_MAX };
     int most = 0, last = -1;
@@ -168,24 +168,21 @@ START_TEST(memory_is_bounded_and_what_is_told_stays_in_turn)
     ck_assert(is_in_turn);
     ck_assert_int_eq(last, ALL - 1);
 }
-END_TEST
 
-START_TEST(a_role_is_not_told_again_while_it_waits)
+TEST(a_role_is_not_told_again_while_it_waits)
 {
     put("tag:1 +tag:2 +unsteady:3 untag:4 +untag:5");
     ck_assert_str_eq(take(9), "tag:1 +unsteady:3 untag:4");
 }
-END_TEST
 
-START_TEST(of_what_a_receiver_has_not_taken_the_newest_counts)
+TEST(of_what_a_receiver_has_not_taken_the_newest_counts)
 {
     hook_queue_init(&queue, true);
     put("tag:1 join:2 untag:3 join:4 steady:5 ping:6 ping:7 steady-ping:8 tag:9");
     ck_assert_str_eq(take(9), "join:2 join:4 steady:5 ping:7 steady-ping:8 tag:9");
 }
-END_TEST
 
-START_TEST(what_was_not_taken_comes_first_again_if_it_is_still_true)
+TEST(what_was_not_taken_comes_first_again_if_it_is_still_true)
 {
     hook_queue_init(&queue, true);
     put("tag:1 steady:2");
@@ -198,16 +195,14 @@ START_TEST(what_was_not_taken_comes_first_again_if_it_is_still_true)
     hook_queue_requeue(&queue, event);
     ck_assert_str_eq(take(3), "tag:3 unsteady:4");
 }
-END_TEST
 
-START_TEST(at_the_end_only_what_has_become_of_the_roles_is_told)
+TEST(at_the_end_only_what_has_become_of_the_roles_is_told)
 {
     put("tag:1 join:2 untag:3 tag:4 steady:5 link-up:6 settled:7");
     hook_queue_begin_shutdown(&queue);
     put("unsteady:8 leave:9 untag:10 settling:11 link-down:12");
     ck_assert_str_eq(take(9), "unsteady:8 untag:10 settling:11");
 }
-END_TEST
 
 // --- Roles ---------------------------------------------------------------------------------------
 
@@ -236,7 +231,7 @@ static void expect_again(enum event_subject role, const char *expected)
     free(json);
 }
 
-START_TEST(what_is_so_already_is_no_news)
+TEST(what_is_so_already_is_no_news)
 {
     ck_assert(!tell(ACTOR_EVENT_SETTLING, "")); // as it is at the start
     ck_assert(tell(ACTOR_EVENT_STEADY, "\"until\": 1"));
@@ -247,9 +242,8 @@ START_TEST(what_is_so_already_is_no_news)
     ck_assert(tell(ACTOR_EVENT_DETAG, ""));
     ck_assert(tell(ACTOR_EVENT_JOIN, "") && tell(ACTOR_EVENT_JOIN, ""));
 }
-END_TEST
 
-START_TEST(roles_are_told_again_at_the_start_and_after_a_heal)
+TEST(roles_are_told_again_at_the_start_and_after_a_heal)
 {
     ck_assert(must_reassert(ACTOR_EVENT_SETUP));
     tell(ACTOR_EVENT_SETUP, "");
@@ -263,9 +257,8 @@ START_TEST(roles_are_told_again_at_the_start_and_after_a_heal)
     tell(ACTOR_EVENT_LINK_UP, "");
     ck_assert(!must_reassert(ACTOR_EVENT_LINK_UP));
 }
-END_TEST
 
-START_TEST(a_role_is_told_as_it_is_now)
+TEST(a_role_is_told_as_it_is_now)
 {
     expect_again(SUBJECT_TURN, "{\"event\": \"untag\", \"group\": \"g\", \"node\": \"a\", "
                                "\"time\": \"now\", \"mono\": 1.5, \"reason\": \"reassert\"}");
@@ -281,11 +274,10 @@ START_TEST(a_role_is_told_as_it_is_now)
     expect_again(SUBJECT_STEADY, "{\"event\": \"steady\", \"time\": \"now\", \"mono\": 1.5, "
                                  "\"reason\": \"reassert\"}");
 }
-END_TEST
 
 // --- Words ---------------------------------------------------------------------------------------
 
-START_TEST(whoever_knows_no_detag_is_told_untag)
+TEST(whoever_knows_no_detag_is_told_untag)
 {
     const uint32_t untag = 1U << ACTOR_EVENT_UNTAG, both = untag | 1U << ACTOR_EVENT_DETAG;
     const char *json = "{\"event\": \"detag\", \"slot\": 3, \"by\": \"b\"}";
@@ -300,7 +292,6 @@ START_TEST(whoever_knows_no_detag_is_told_untag)
     ck_assert_str_eq(text, json);
     free(text);
 }
-END_TEST
 
 static const char *variable(char *const *environment, const char *name)
 {
@@ -315,7 +306,7 @@ static const char *variable(char *const *environment, const char *name)
     return found;
 }
 
-START_TEST(each_key_is_a_variable)
+TEST(each_key_is_a_variable)
 {
     setenv("ACTOR_LEADER", "of another event", 1);
     setenv("ACTED", "1", 1);
@@ -335,7 +326,6 @@ START_TEST(each_key_is_a_variable)
     ck_assert_ptr_null(variable(environment, "ACTOR_LEADER"));
     hook_event_free_environment(environment);
 }
-END_TEST
 
 // A journal whose first change is a member's, and all others are stations'.
 static uint64_t changes, finished;
@@ -366,7 +356,7 @@ static uint64_t count_changes(void *context)
     return changes;
 }
 
-START_TEST(member_keeps_its_place_and_a_burst_of_stations_waits)
+TEST(member_keeps_its_place_and_a_burst_of_stations_waits)
 {
     static const struct hook_source source = {take_change, finish_change, count_changes, NULL};
     static const enum actor_event_type first[] = {ACTOR_EVENT_TAG, ACTOR_EVENT_LEAVE,
@@ -384,32 +374,4 @@ START_TEST(member_keeps_its_place_and_a_burst_of_stations_waits)
         hook_queue_finish(&queue, hook_queue_pop(&queue));
     }
     ck_assert_uint_eq(count, changes + 2);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("hooks");
-    TCase *tests = tcase_create("hooks");
-    tcase_add_checked_fixture(tests, setup, teardown);
-    tcase_add_test(tests, events_keep_their_order);
-    tcase_add_test(tests, a_thousand_wait_and_none_is_lost);
-    tcase_add_loop_test(tests, beyond_it_whole_pairs_are_left_out, 0, sizeof full / sizeof *full);
-    tcase_add_test(tests, memory_is_bounded_and_what_is_told_stays_in_turn);
-    tcase_add_test(tests, a_role_is_not_told_again_while_it_waits);
-    tcase_add_test(tests, of_what_a_receiver_has_not_taken_the_newest_counts);
-    tcase_add_test(tests, what_was_not_taken_comes_first_again_if_it_is_still_true);
-    tcase_add_test(tests, at_the_end_only_what_has_become_of_the_roles_is_told);
-    tcase_add_test(tests, what_is_so_already_is_no_news);
-    tcase_add_test(tests, roles_are_told_again_at_the_start_and_after_a_heal);
-    tcase_add_test(tests, a_role_is_told_as_it_is_now);
-    tcase_add_test(tests, whoever_knows_no_detag_is_told_untag);
-    tcase_add_test(tests, each_key_is_a_variable);
-    tcase_add_test(tests, member_keeps_its_place_and_a_burst_of_stations_waits);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

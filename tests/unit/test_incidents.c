@@ -2,9 +2,9 @@
 // Property tests of the history: any order of merging or exchange ends in the same entries. The
 // index of a loop test is its seed.
 #include "base/util/hash.h"
+#include "harness/test.h"
 #include "service/agent/incidents/exchange.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,7 +71,10 @@ static void merge_table(struct incident_table *into, const struct incident_table
     }
 }
 
-START_TEST(any_order_of_merging_gives_one_history)
+FIXTURE(.timeout_s = 60);
+CASE("history: convergence");
+
+TEST(any_order_of_merging_gives_one_history, .loops = SEEDS)
 {
     struct incident_table all = {0}, tables[HOSTS] = {0};
     counter = (uint64_t)_i << 32;
@@ -94,9 +97,10 @@ START_TEST(any_order_of_merging_gives_one_history)
     }
     free(all.list);
 }
-END_TEST
 
 // --- Time ---
+
+CASE("history: time");
 
 #define NOW_MS 1800000000000
 #define HOUR_MS 3600000LL
@@ -111,7 +115,7 @@ static void add_at(struct incident_table *table, int number, json_int_t time_ms)
     incident_merge(table, &entry);
 }
 
-START_TEST(order_does_not_depend_on_clocks)
+TEST(order_does_not_depend_on_clocks)
 {
     struct incident_table table = {0};
     for (int i = 0; i < 2 * INCIDENTS_MAX; i++) {
@@ -121,9 +125,8 @@ START_TEST(order_does_not_depend_on_clocks)
     ck_assert_int_eq(table.list[INCIDENTS_MAX - 1].last, INCIDENTS_MAX);
     free(table.list);
 }
-END_TEST
 
-START_TEST(future_entries_displace_each_other)
+TEST(future_entries_displace_each_other)
 {
     struct incident_table table = {.horizon_ms = NOW_MS};
     for (int i = 0; i < 2 * INCIDENTS_MAX; i++) {
@@ -132,7 +135,6 @@ START_TEST(future_entries_displace_each_other)
     ck_assert_int_eq(table.list[INCIDENTS_MAX - 1].last, 0);
     free(table.list);
 }
-END_TEST
 
 static void assert_summary(struct incident_table *table, struct incident account, const char *end)
 {
@@ -143,7 +145,7 @@ static void assert_summary(struct incident_table *table, struct incident account
     json_decref(entry);
 }
 
-START_TEST(best_knowledge_dates_an_outage)
+TEST(best_knowledge_dates_an_outage)
 {
     struct incident_table table = {0};
     const struct incident standby = {.next = 2,
@@ -163,9 +165,10 @@ START_TEST(best_knowledge_dates_an_outage)
     assert_summary(&table, observer, "c took over after 3.0 s");
     free(table.list);
 }
-END_TEST
 
 // --- The exchange, over a network that reorders ---
+
+CASE("history: convergence");
 
 int actor_tell(struct actor *actor, const void *payload, size_t len)
 {
@@ -221,7 +224,7 @@ static struct incident draw_exchanged(int number, bool overflows)
     return account;
 }
 
-START_TEST(exchange_repairs_losses_and_falls_silent)
+TEST(exchange_repairs_losses_and_falls_silent, .loops = SEEDS)
 {
     struct incident_table all = {0};
     bool overflows = _i % 10 == 0;
@@ -246,30 +249,4 @@ START_TEST(exchange_repairs_losses_and_falls_silent)
         free(hosts[i].exchange.table.list);
     }
     free(all.list);
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_set_timeout(tests, 60);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("incidents");
-    TCase *tests = add_case(suite, "history: convergence");
-    tcase_add_loop_test(tests, any_order_of_merging_gives_one_history, 0, SEEDS);
-    tcase_add_loop_test(tests, exchange_repairs_losses_and_falls_silent, 0, SEEDS);
-    tests = add_case(suite, "history: time");
-    tcase_add_test(tests, order_does_not_depend_on_clocks);
-    tcase_add_test(tests, future_entries_displace_each_other);
-    tcase_add_test(tests, best_knowledge_dates_an_outage);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }
