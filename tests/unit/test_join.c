@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Coming in quietly (J1), telling newcomers who is one of ours (M1), and equal names (J5).
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+
+#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
 
 static struct script *s;
 
@@ -50,7 +51,10 @@ static void on_ring(const char *ring)
 
 // --- J1: the newcomer --------------------------------------------------------------------------
 
-START_TEST(j1_says_init_and_vers_then_listens)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("J1: the newcomer");
+
+TEST(j1_says_init_and_vers_then_listens)
 {
     at(s, 1);
     link_up(s);
@@ -61,9 +65,8 @@ START_TEST(j1_says_init_and_vers_then_listens)
               "1.000   J1\n"
               "2.500 > vers asks\n");
 }
-END_TEST
 
-START_TEST(j1_one_question_is_enough)
+TEST(j1_one_question_is_enough)
 {
     listening();
     at(s, 2);
@@ -71,9 +74,8 @@ START_TEST(j1_one_question_is_enough)
     at(s, 4.7);
     expect(s, "");
 }
-END_TEST
 
-START_TEST(j1_nobody_asks_who_has_been_answered)
+TEST(j1_nobody_asks_who_has_been_answered)
 {
     listening();
     at(s, 2);
@@ -82,10 +84,9 @@ START_TEST(j1_nobody_asks_who_has_been_answered)
     at(s, 3.4);
     expect(s, "");
 }
-END_TEST
 
 // A Python node answers what is older than its own set, with what it once heard of anybody.
-START_TEST(j1_waits_for_the_next_beacon_where_there_are_python_nodes)
+TEST(j1_waits_for_the_next_beacon_where_there_are_python_nodes)
 {
     listening();
     at(s, 2.6);
@@ -97,9 +98,8 @@ START_TEST(j1_waits_for_the_next_beacon_where_there_are_python_nodes)
     expect(s, "16.350   J1\n" // cycle + 2.5 gap later
               "16.350 > ping m\n");
 }
-END_TEST
 
-START_TEST(j1_waits_for_as_long_as_their_cycle_is)
+TEST(j1_waits_for_as_long_as_their_cycle_is)
 {
     struct params params = script_config(s)->params;
     params.version = 4;
@@ -113,9 +113,8 @@ START_TEST(j1_waits_for_as_long_as_their_cycle_is)
     at(s, 66.4);
     expect_line(s, "> ping m");
 }
-END_TEST
 
-START_TEST(j1_takes_the_ring_of_that_beacon)
+TEST(j1_takes_the_ring_of_that_beacon)
 {
     listening();
     at(s, 2.6);
@@ -128,9 +127,8 @@ START_TEST(j1_takes_the_ring_of_that_beacon)
               "13.500 ping a\n"
               "13.500 slot a: a b\n");
 }
-END_TEST
 
-START_TEST(j1_begins_when_nobody_spoke)
+TEST(j1_begins_when_nobody_spoke)
 {
     listening();
     at(s, 7);
@@ -140,7 +138,6 @@ START_TEST(j1_begins_when_nobody_spoke)
               "6.250 tag slot=1 until=14.665\n"
               "6.250 slot m: m\n");
 }
-END_TEST
 
 static const struct {
     double draw;
@@ -151,16 +148,15 @@ static const struct {
     {0.999, "3.249 > vers asks\n6.248   J1\n6.248 > ping m\n"},
 };
 
-START_TEST(j1_listens_two_and_a_half_gap_and_up_to_one_more_by_chance)
+TEST(j1_listens_two_and_a_half_gap_and_up_to_one_more_by_chance, .loops = COUNT(listen_times))
 {
     script_draws(s, &listen_times[_i].draw, 1);
     listening();
     at(s, 6.2485);
     expect(s, listen_times[_i].begin);
 }
-END_TEST
 
-START_TEST(j1_only_a_beacon_or_hist_counts_as_heard)
+TEST(j1_only_a_beacon_or_hist_counts_as_heard)
 {
     listening();
     at(s, 2);
@@ -172,9 +168,8 @@ START_TEST(j1_only_a_beacon_or_hist_counts_as_heard)
               "4.750   J1\n"
               "4.750 > ping m\n");
 }
-END_TEST
 
-START_TEST(j1_a_beacon_ends_listening_and_gives_the_ring)
+TEST(j1_a_beacon_ends_listening_and_gives_the_ring)
 {
     listening();
     at(s, 2);
@@ -189,9 +184,8 @@ START_TEST(j1_a_beacon_ends_listening_and_gives_the_ring)
               "12.000 tag slot=2 until=20.415\n"
               "12.000 slot m: m a b\n");
 }
-END_TEST
 
-START_TEST(j1_a_newcomer_by_hist_is_not_expected_in_that_slot)
+TEST(j1_a_newcomer_by_hist_is_not_expected_in_that_slot)
 {
     listening();
     at(s, 2);
@@ -208,9 +202,8 @@ START_TEST(j1_a_newcomer_by_hist_is_not_expected_in_that_slot)
               "14.500 slot b: b a\n"
               "21.500 > ping m b a\n");
 }
-END_TEST
 
-START_TEST(j1_a_ring_that_is_longer_than_mine_may_be_is_cut)
+TEST(j1_a_ring_that_is_longer_than_mine_may_be_is_cut)
 {
     listening();
     at(s, 2);
@@ -220,9 +213,8 @@ START_TEST(j1_a_ring_that_is_longer_than_mine_may_be_is_cut)
               "3.500 ping a\n"
               "3.500 slot a: a b c d e full\n");
 }
-END_TEST
 
-START_TEST(j1_a_disabled_node_is_quiet_and_learns_the_ring)
+TEST(j1_a_disabled_node_is_quiet_and_learns_the_ring)
 {
     script_config(s)->enabled = false;
     at(s, 1);
@@ -235,9 +227,8 @@ START_TEST(j1_a_disabled_node_is_quiet_and_learns_the_ring)
               "11.500 ping a\n"
               "11.500 slot a: a b\n");
 }
-END_TEST
 
-START_TEST(j2_enabling_a_node_whose_ring_is_long_silent_begins_to_listen)
+TEST(j2_enabling_a_node_whose_ring_is_long_silent_begins_to_listen)
 {
     script_config(s)->enabled = false;
     join(s, "", hear_ping, 0, "a b m");
@@ -252,9 +243,8 @@ START_TEST(j2_enabling_a_node_whose_ring_is_long_silent_begins_to_listen)
               "19.550   J1\n"
               "19.550 > ping m\n"); // what it knew of turns is over
 }
-END_TEST
 
-START_TEST(j2_enabled_for_the_first_time_it_says_init)
+TEST(j2_enabled_for_the_first_time_it_says_init)
 {
     script_config(s)->enabled = false;
     join(s, "", hear_ping, 0, "a b");
@@ -265,9 +255,8 @@ START_TEST(j2_enabled_for_the_first_time_it_says_init)
               "5.000 > vers\n"
               "5.000   J1\n");
 }
-END_TEST
 
-START_TEST(j1_enabling_a_node_that_heard_nobody_begins_to_listen)
+TEST(j1_enabling_a_node_that_heard_nobody_begins_to_listen)
 {
     script_config(s)->enabled = false;
     listening();
@@ -281,9 +270,8 @@ START_TEST(j1_enabling_a_node_that_heard_nobody_begins_to_listen)
               "13.750   J1\n"
               "13.750 > ping m\n");
 }
-END_TEST
 
-START_TEST(j1_joins_quietly_again_when_the_link_is_back)
+TEST(j1_joins_quietly_again_when_the_link_is_back)
 {
     on_ring("a m b");
     link_down(s);
@@ -301,10 +289,9 @@ START_TEST(j1_joins_quietly_again_when_the_link_is_back)
               "22.500 ping c\n"
               "22.500 slot c: c a\n");
 }
-END_TEST
 
 // a would have answered.
-START_TEST(j1_with_nobody_left_it_begins_a_ring_of_its_own)
+TEST(j1_with_nobody_left_it_begins_a_ring_of_its_own)
 {
     join(s, "a", hear_ping, 0, "a m b");
     at(s, 4);
@@ -318,11 +305,10 @@ START_TEST(j1_with_nobody_left_it_begins_a_ring_of_its_own)
               "9.250 tag slot=2 until=17.665\n"
               "9.250 slot m: m\n");
 }
-END_TEST
 
 // a's turn is over by then, and b gives its turn up: with two places before its own m would speak
 // at 23.1.
-START_TEST(j1_who_comes_is_quiet_for_two_and_a_half_gap_whatever_it_hears)
+TEST(j1_who_comes_is_quiet_for_two_and_a_half_gap_whatever_it_hears)
 {
     join(s, "ab", hear_ping, 0, "a m b");
     at(s, 20);
@@ -337,7 +323,6 @@ START_TEST(j1_who_comes_is_quiet_for_two_and_a_half_gap_whatever_it_hears)
     at(s, 23.75);
     expect_line(s, "> ping m b");
 }
-END_TEST
 
 static const struct {
     int lease_s;
@@ -355,7 +340,7 @@ static const struct {
     {0, 1, SILENT, false, 4.75},  // a link without a lease
 };
 
-START_TEST(j1_waits_out_the_tag_of_a_present_but_silent_member)
+TEST(j1_waits_out_the_tag_of_a_present_but_silent_member, .loops = COUNT(present_members))
 {
     at(s, 1);
     link_up_with_members(s, present_members[_i].lease_s, present_members[_i].announced);
@@ -378,9 +363,8 @@ START_TEST(j1_waits_out_the_tag_of_a_present_but_silent_member)
     at(s, present_members[_i].listens_until);
     ck_assert(strstr(transcript(s), "  J1\n") != NULL);
 }
-END_TEST
 
-START_TEST(j1_nobody_waits_for_its_own_echo)
+TEST(j1_nobody_waits_for_its_own_echo)
 {
     script_config(s)->echoes = true;
     listening();
@@ -396,9 +380,10 @@ START_TEST(j1_nobody_waits_for_its_own_echo)
               "6.250 tag slot=1 until=14.665\n"
               "6.250 slot m: m\n");
 }
-END_TEST
 
 // --- J1: those that are there ------------------------------------------------------------------
+
+CASE("J1: those that are there");
 
 static const struct {
     const char *ring, *answer;
@@ -409,25 +394,23 @@ static const struct {
     {"a b", ""}, // an outsider
 };
 
-START_TEST(j1_a_newcomer_is_answered_by_the_ring_one_after_the_other)
+TEST(j1_a_newcomer_is_answered_by_the_ring_one_after_the_other, .loops = COUNT(answers))
 {
     on_ring(answers[_i].ring);
     hear_init(s, "x");
     at(s, 9);
     expect(s, answers[_i].answer);
 }
-END_TEST
 
-START_TEST(j1_the_holder_answers_at_once)
+TEST(j1_the_holder_answers_at_once)
 {
     alone_and_tagged();
     hear_init(s, "x");
     expect(s, "7.000 > vers\n"
               "7.000 > hist m\n");
 }
-END_TEST
 
-START_TEST(j1_a_node_that_is_not_ready_answers_nobody)
+TEST(j1_a_node_that_is_not_ready_answers_nobody)
 {
     script_value(s, -1);
     on_ring("a m b");
@@ -435,9 +418,8 @@ START_TEST(j1_a_node_that_is_not_ready_answers_nobody)
     at(s, 9);
     expect(s, "4.000 > vers\n"); // M1
 }
-END_TEST
 
-START_TEST(j1_a_node_that_listens_answers_nobody)
+TEST(j1_a_node_that_listens_answers_nobody)
 {
     on_ring("a m b");
     link_down(s);
@@ -448,10 +430,9 @@ START_TEST(j1_a_node_that_listens_answers_nobody)
     expect(s, "4.000 > vers\n" // M1
               "5.500 > vers asks\n");
 }
-END_TEST
 
 // The hist of another about the holder may have been under way before the newcomer listened.
-START_TEST(j1_the_holder_answers_whatever_others_have_said_of_it)
+TEST(j1_the_holder_answers_whatever_others_have_said_of_it)
 {
     alone_and_tagged();
     at(s, 8);
@@ -467,9 +448,8 @@ START_TEST(j1_the_holder_answers_whatever_others_have_said_of_it)
     expect(s, "9.500 > vers\n"
               "9.500 > hist m\n");
 }
-END_TEST
 
-START_TEST(j1_one_answer_is_enough)
+TEST(j1_one_answer_is_enough)
 {
     on_ring("a m b");
     hear_init(s, "x");
@@ -478,9 +458,8 @@ START_TEST(j1_one_answer_is_enough)
     at(s, 9);
     expect(s, "");
 }
-END_TEST
 
-START_TEST(j1_a_turn_is_an_answer_too)
+TEST(j1_a_turn_is_an_answer_too)
 {
     on_ring("a m b");
     at(s, 8.5);
@@ -492,9 +471,8 @@ START_TEST(j1_a_turn_is_an_answer_too)
               "10.700 ping b\n"
               "10.700 slot b: b a m\n");
 }
-END_TEST
 
-START_TEST(j1_many_newcomers_share_an_answer)
+TEST(j1_many_newcomers_share_an_answer)
 {
     on_ring("a m b");
     hear_init(s, "x");
@@ -504,9 +482,8 @@ START_TEST(j1_many_newcomers_share_an_answer)
     expect(s, "4.750 > vers\n"
               "4.750 > hist a m b\n");
 }
-END_TEST
 
-START_TEST(j1_the_next_newcomer_is_answered_one_gap_after_the_last)
+TEST(j1_the_next_newcomer_is_answered_one_gap_after_the_last)
 {
     on_ring("a m b");
     hear_init(s, "x");
@@ -518,11 +495,12 @@ START_TEST(j1_the_next_newcomer_is_answered_one_gap_after_the_last)
               "6.250 > vers\n"
               "6.250 > hist a m b\n");
 }
-END_TEST
 
 // --- M1: who is one of ours --------------------------------------------------------------------
 
-START_TEST(m1_a_ring_node_introduces_itself_once_right_before_its_next_beacon)
+CASE("M1: who is one of ours");
+
+TEST(m1_a_ring_node_introduces_itself_once_right_before_its_next_beacon)
 {
     on_ring("a b m");
     hear_init(s, "x");
@@ -534,9 +512,8 @@ START_TEST(m1_a_ring_node_introduces_itself_once_right_before_its_next_beacon)
     at(s, 30);
     ck_assert(!has_line(transcript(s), "> vers"));
 }
-END_TEST
 
-START_TEST(m1_who_answers_a_newcomer_has_introduced_itself)
+TEST(m1_who_answers_a_newcomer_has_introduced_itself)
 {
     alone_and_tagged();
     hear_init(s, "x");
@@ -545,11 +522,10 @@ START_TEST(m1_who_answers_a_newcomer_has_introduced_itself)
     at(s, 14);
     expect(s, "13.080 > ping m\n");
 }
-END_TEST
 
 // A node that is not ready may have no turn for long. If it waited for its beacon, the newcomer
 // would take it for a Python node.
-START_TEST(m1_who_is_on_the_ring_and_not_ready_introduces_itself_within_a_gap)
+TEST(m1_who_is_on_the_ring_and_not_ready_introduces_itself_within_a_gap)
 {
     script_value(s, -1);
     script_draws(s, (double[]){0, 0.5}, 2);
@@ -559,16 +535,14 @@ START_TEST(m1_who_is_on_the_ring_and_not_ready_introduces_itself_within_a_gap)
     at(s, 9);
     expect(s, "4.750 > vers\n");
 }
-END_TEST
 
-START_TEST(m1_an_outsider_stays_silent)
+TEST(m1_an_outsider_stays_silent)
 {
     on_ring("a b");
     hear_init(s, "x");
     at(s, 10);
     expect(s, "");
 }
-END_TEST
 
 // Node a, the head, goes on early, as a node does that takes itself for alone. A node with a place
 // says then that it is there; otherwise a would renew its tag for ever.
@@ -589,7 +563,7 @@ static const struct {
     {"a", "a m", hear_ping, 8.33, -1, false}, // it cannot lead
 };
 
-START_TEST(m1_who_has_a_place_tells_one_that_renews_that_it_is_there)
+TEST(m1_who_has_a_place_tells_one_that_renews_that_it_is_there, .loops = COUNT(renewals))
 {
     script_draws(s, (double[]){0, 0.5}, 2);
     script_value(s, renewals[_i].value);
@@ -604,9 +578,8 @@ START_TEST(m1_who_has_a_place_tells_one_that_renews_that_it_is_there)
     const char *text = transcript(s);
     ck_assert_msg(has_line(text, "> vers") == renewals[_i].says, "%s", text);
 }
-END_TEST
 
-START_TEST(m1_it_says_so_once_for_each_renewal)
+TEST(m1_it_says_so_once_for_each_renewal)
 {
     script_draws(s, (double[]){0, 0.5, 0.25}, 3);
     join(s, "abc", hear_ping, 0, "a m b c");
@@ -626,10 +599,9 @@ START_TEST(m1_it_says_so_once_for_each_renewal)
               "20.160 ping a\n"
               "20.160 slot a: a m\n");
 }
-END_TEST
 
 // Those of the other island may never have heard of it.
-START_TEST(m1_who_reports_recover_says_who_it_is_within_a_gap)
+TEST(m1_who_reports_recover_says_who_it_is_within_a_gap)
 {
     script_draws(s, (double[]){0, 0.5}, 2);
     on_ring("a m b");
@@ -639,9 +611,8 @@ START_TEST(m1_who_reports_recover_says_who_it_is_within_a_gap)
               "4.000 recover prio=1 replace=0 local: a m b remote: x y\n"
               "4.750 > vers\n");
 }
-END_TEST
 
-START_TEST(m1_those_who_listen_introduce_themselves_at_a_random_time_in_one_gap)
+TEST(m1_those_who_listen_introduce_themselves_at_a_random_time_in_one_gap)
 {
     script_draws(s, (double[]){0, 0.5}, 2);
     listening();
@@ -653,9 +624,8 @@ START_TEST(m1_those_who_listen_introduce_themselves_at_a_random_time_in_one_gap)
     expect(s, "2.500 > vers asks\n"
               "2.750 > vers\n");
 }
-END_TEST
 
-START_TEST(m1_a_disabled_node_introduces_itself_to_nobody)
+TEST(m1_a_disabled_node_introduces_itself_to_nobody)
 {
     script_config(s)->enabled = false;
     listening();
@@ -663,9 +633,10 @@ START_TEST(m1_a_disabled_node_introduces_itself_to_nobody)
     at(s, 10);
     expect(s, "");
 }
-END_TEST
 
 // --- M5: in a crowd -----------------------------------------------------------------------------
+
+CASE("M5: in a crowd");
 
 // So many others are there when the link comes up, at 1; of the first draws each is a half.
 static void among(int others)
@@ -690,16 +661,16 @@ static const struct {
     {64, "1.000   J1\n1.375 > init\n3.250 > vers\n"}, // of three
 };
 
-START_TEST(m5_words_are_spread_over_as_many_as_there_are)
+TEST(m5_words_are_spread_over_as_many_as_there_are, .loops = sizeof crowds / sizeof *crowds)
 {
     among(crowds[_i].others);
     at(s, crowds[_i].others < 64 ? 2.8 : 3.3);
     const char *said = strchr(transcript(s), '\n') + 1; // behind the parameters
     ck_assert_str_eq(said, crowds[_i].says);
 }
-END_TEST
 
-START_TEST(m5_a_newcomer_takes_the_number_that_the_transport_tells)
+TEST(m5_a_newcomer_takes_the_number_that_the_transport_tells,
+     .loops = sizeof crowds / sizeof *crowds)
 {
     static const double halves[] = {0.5, 0.5, 0.5};
     at(s, 1);
@@ -708,10 +679,9 @@ START_TEST(m5_a_newcomer_takes_the_number_that_the_transport_tells)
     at(s, crowds[_i].others < 64 ? 2.8 : 3.3);
     ck_assert_str_eq(strchr(transcript(s), '\n') + 1, crowds[_i].says);
 }
-END_TEST
 
 // The number may be of nodes that have died.
-START_TEST(m5_that_number_ends_with_the_listening)
+TEST(m5_that_number_ends_with_the_listening)
 {
     static const double at_once[] = {0, 0, 0}, half[] = {0.5};
     script_value(s, -1); // a node without a value answers an `init` at a time of its own
@@ -726,9 +696,8 @@ START_TEST(m5_that_number_ends_with_the_listening)
     at(s, 3);
     expect(s, "2.750 > vers\n");
 }
-END_TEST
 
-START_TEST(m5_that_number_is_not_for_a_later_enable)
+TEST(m5_that_number_is_not_for_a_later_enable)
 {
     script_config(s)->enabled = false;
     at(s, 1);
@@ -738,9 +707,8 @@ START_TEST(m5_that_number_is_not_for_a_later_enable)
     enable(s, true);
     expect(s, "500.000 > init\n500.000 > vers\n500.000   J1\n");
 }
-END_TEST
 
-START_TEST(m5_one_init_is_enough)
+TEST(m5_one_init_is_enough)
 {
     among(32);
     at(s, 1.3);
@@ -749,9 +717,8 @@ START_TEST(m5_one_init_is_enough)
     at(s, 2.4);
     expect(s, "");
 }
-END_TEST
 
-START_TEST(m5_who_listens_introduces_itself_once)
+TEST(m5_who_listens_introduces_itself_once)
 {
     among(32);
     at(s, 2.6);
@@ -760,13 +727,14 @@ START_TEST(m5_who_listens_introduces_itself_once)
     at(s, 5);
     expect(s, "3.250 > vers asks\n");
 }
-END_TEST
 
 // --- J5: the later one -------------------------------------------------------------------------
 
+CASE("J5: the later one");
+
 static const uint64_t other_nonces[] = {999, 1001};
 
-START_TEST(j5_a_listening_node_stops_when_its_name_is_taken)
+TEST(j5_a_listening_node_stops_when_its_name_is_taken, .loops = COUNT(other_nonces))
 {
     listening();
     at(s, 2);
@@ -774,9 +742,8 @@ START_TEST(j5_a_listening_node_stops_when_its_name_is_taken)
     expect(s, "2.000 ! from another node of this node's name\n"
               "2.000 name-taken\n");
 }
-END_TEST
 
-START_TEST(j5_a_process_that_leaves_takes_no_name)
+TEST(j5_a_process_that_leaves_takes_no_name)
 {
     listening();
     at(s, 2);
@@ -784,18 +751,16 @@ START_TEST(j5_a_process_that_leaves_takes_no_name)
     expect(s, "2.000 ! from another node of this node's name\n"
               "2.000   J5: m\n");
 }
-END_TEST
 
-START_TEST(j5_a_node_that_has_not_spoken_yet_stops_too)
+TEST(j5_a_node_that_has_not_spoken_yet_stops_too)
 {
     on_ring("a b");
     hear_vers(s, "m", 2000);
     expect(s, "4.000 ! from another node of this node's name\n"
               "4.000 name-taken\n");
 }
-END_TEST
 
-START_TEST(j5_a_node_that_comes_back_is_the_later_one_again)
+TEST(j5_a_node_that_comes_back_is_the_later_one_again)
 {
     listening();
     hear_init(s, "m");
@@ -807,10 +772,9 @@ START_TEST(j5_a_node_that_comes_back_is_the_later_one_again)
     expect(s, "7.000 ! from another node of this node's name\n"
               "7.000 name-taken\n");
 }
-END_TEST
 
 // Both at once: the message is read before the timer.
-START_TEST(j5_stops_even_when_listening_ends_in_the_same_step)
+TEST(j5_stops_even_when_listening_ends_in_the_same_step)
 {
     listening();
     at(s, 4.7);
@@ -820,9 +784,8 @@ START_TEST(j5_stops_even_when_listening_ends_in_the_same_step)
     expect(s, "4.750 ! from another node of this node's name\n"
               "4.750 name-taken\n");
 }
-END_TEST
 
-START_TEST(j5_one_that_has_stopped_wants_no_more_timers)
+TEST(j5_one_that_has_stopped_wants_no_more_timers)
 {
     listening();
     at(s, 2);
@@ -831,10 +794,9 @@ START_TEST(j5_one_that_has_stopped_wants_no_more_timers)
     at(s, 100); // would never come back with a deadline that stays
     expect(s, "");
 }
-END_TEST
 
 // A Python node answers with the set as it heard it, under the name of whoever sent it then.
-START_TEST(j5_a_python_echo_of_my_name_is_a_set_and_nothing_else)
+TEST(j5_a_python_echo_of_my_name_is_a_set_and_nothing_else)
 {
     struct params params = script_config(s)->params;
     params.version = 4;
@@ -845,19 +807,19 @@ START_TEST(j5_a_python_echo_of_my_name_is_a_set_and_nothing_else)
     at(s, 20);
     expect_line(s, "> ping m");
 }
-END_TEST
 
-START_TEST(j5_its_own_vers_takes_no_name)
+TEST(j5_its_own_vers_takes_no_name)
 {
     listening();
     hear_vers(s, "m", 1000);
     expect(s, "");
 }
-END_TEST
 
 // --- J5: the older one -------------------------------------------------------------------------
 
-START_TEST(j5_of_two_that_start_the_older_one_stays)
+CASE("J5: the older one");
+
+TEST(j5_of_two_that_start_the_older_one_stays)
 {
     listening();
     at(s, 3);
@@ -873,10 +835,9 @@ START_TEST(j5_of_two_that_start_the_older_one_stays)
               "4.750   J1\n"
               "4.750 > ping m\n");
 }
-END_TEST
 
 // At 1.1 s, the last `vers` is too recent for a response, so the rival lives on.
-START_TEST(h1_vers_precedes_left_only_after_a_rival_was_stopped)
+TEST(h1_vers_precedes_left_only_after_a_rival_was_stopped, .loops = 2)
 {
     listening();
     at(s, _i == 0 ? 1.1 : 3);
@@ -887,9 +848,8 @@ START_TEST(h1_vers_precedes_left_only_after_a_rival_was_stopped)
     ck_assert_int_eq(strstr(sent, "> vers\n") != NULL, _i);
     ck_assert_ptr_nonnull(strstr(sent, "left"));
 }
-END_TEST
 
-START_TEST(j5_only_one_init_can_be_the_echo)
+TEST(j5_only_one_init_can_be_the_echo)
 {
     script_config(s)->echoes = true;
     listening();
@@ -902,9 +862,8 @@ START_TEST(j5_only_one_init_can_be_the_echo)
               "3.000   J5: m\n"
               "3.000 > vers\n");
 }
-END_TEST
 
-START_TEST(j5_the_established_one_answers_at_most_once_a_gap)
+TEST(j5_the_established_one_answers_at_most_once_a_gap)
 {
     alone_and_tagged();
     hear_init(s, "m");
@@ -921,9 +880,8 @@ START_TEST(j5_the_established_one_answers_at_most_once_a_gap)
               "8.500   J5: m\n"
               "8.500 > vers\n");
 }
-END_TEST
 
-START_TEST(j5_a_disabled_node_says_nothing)
+TEST(j5_a_disabled_node_says_nothing)
 {
     script_config(s)->enabled = false;
     listening();
@@ -932,11 +890,12 @@ START_TEST(j5_a_disabled_node_says_nothing)
     expect(s, "3.000 ! from another node of this node's name\n"
               "3.000   J5: m\n");
 }
-END_TEST
 
 // --- J5: both established ----------------------------------------------------------------------
 
-START_TEST(j5_a_beacon_of_my_name_ends_the_tag_and_i_say_who_i_am)
+CASE("J5: both established");
+
+TEST(j5_a_beacon_of_my_name_ends_the_tag_and_i_say_who_i_am)
 {
     alone_and_tagged();
     hear_ping(s, 0, "m b");
@@ -945,9 +904,8 @@ START_TEST(j5_a_beacon_of_my_name_ends_the_tag_and_i_say_who_i_am)
               "7.000   J5: m\n"
               "7.000 > vers\n");
 }
-END_TEST
 
-START_TEST(j5_a_beacon_of_my_name_ends_a_pending_turn_unheard)
+TEST(j5_a_beacon_of_my_name_ends_a_pending_turn_unheard)
 {
     listening();
     at(s, 5);
@@ -956,9 +914,8 @@ START_TEST(j5_a_beacon_of_my_name_ends_a_pending_turn_unheard)
     at(s, 12);
     expect(s, "");
 }
-END_TEST
 
-START_TEST(j5_is_silent_for_two_gap_after_a_beacon_of_its_name)
+TEST(j5_is_silent_for_two_gap_after_a_beacon_of_its_name)
 {
     alone_and_tagged();
     at(s, 12);
@@ -967,7 +924,6 @@ START_TEST(j5_is_silent_for_two_gap_after_a_beacon_of_its_name)
     at(s, 16);
     expect(s, "15.000 > ping m\n");
 }
-END_TEST
 
 static const struct {
     uint64_t nonce; // of the other; mine is 1000
@@ -977,7 +933,7 @@ static const struct {
     {1001, "8.000 ! from another node of this node's name\n8.000   J5: m\n"},
 };
 
-START_TEST(j5_of_two_established_the_higher_nonce_stops)
+TEST(j5_of_two_established_the_higher_nonce_stops, .loops = COUNT(nonces))
 {
     alone_and_tagged();
     hear_ping(s, 0, "m b");
@@ -986,9 +942,8 @@ START_TEST(j5_of_two_established_the_higher_nonce_stops)
     hear_vers(s, "m", nonces[_i].nonce);
     expect(s, nonces[_i].end);
 }
-END_TEST
 
-START_TEST(j5_a_name_counts_as_shared_for_two_longest_slots)
+TEST(j5_a_name_counts_as_shared_for_two_longest_slots)
 {
     alone_and_tagged();
     hear_ping(s, 0, "m b");
@@ -1000,9 +955,8 @@ START_TEST(j5_a_name_counts_as_shared_for_two_longest_slots)
               "34.490 untag stop\n"
               "34.490 name-taken\n");
 }
-END_TEST
 
-START_TEST(j5_later_a_lower_nonce_alone_stops_nobody)
+TEST(j5_later_a_lower_nonce_alone_stops_nobody)
 {
     alone_and_tagged();
     hear_ping(s, 0, "m b");
@@ -1013,9 +967,8 @@ START_TEST(j5_later_a_lower_nonce_alone_stops_nobody)
               "34.500   J5: m\n"
               "34.500 > vers\n");
 }
-END_TEST
 
-START_TEST(j5_one_that_stopped_is_silent_for_good)
+TEST(j5_one_that_stopped_is_silent_for_good)
 {
     alone_and_tagged();
     hear_ping(s, 0, "m b");
@@ -1031,9 +984,10 @@ START_TEST(j5_one_that_stopped_is_silent_for_good)
     at(s, 100);
     expect(s, "");
 }
-END_TEST
 
 // --- J5: echoes --------------------------------------------------------------------------------
+
+CASE("J5: echoes");
 
 static const struct {
     bool echoes;
@@ -1048,7 +1002,7 @@ static const struct {
     {false, 8.00, "m b", "8.000 ! from another node of this node's name\n"},
 };
 
-START_TEST(j5_a_known_beacon_in_time_is_my_own_echo)
+TEST(j5_a_known_beacon_in_time_is_my_own_echo, .loops = COUNT(echoes))
 {
     script_config(s)->echoes = echoes[_i].echoes;
     alone_and_tagged();
@@ -1058,9 +1012,8 @@ START_TEST(j5_a_known_beacon_in_time_is_my_own_echo)
     ck_assert_msg(strncmp(text, echoes[_i].drop, strlen(echoes[_i].drop)) == 0, "%s", text);
     ck_assert_int_eq(*text == '\0', *echoes[_i].drop == '\0');
 }
-END_TEST
 
-START_TEST(j5_duplicates_of_own_packets_do_not_end_the_tag)
+TEST(j5_duplicates_of_own_packets_do_not_end_the_tag)
 {
     alone_and_tagged();
     for (int i = 0; i < 2; i++) {
@@ -1070,18 +1023,16 @@ START_TEST(j5_duplicates_of_own_packets_do_not_end_the_tag)
     at(s, 13);
     expect(s, "7.000 > vers\n");
 }
-END_TEST
 
-START_TEST(j5_the_nonce_decides_between_processes_with_equal_beacons)
+TEST(j5_the_nonce_decides_between_processes_with_equal_beacons, .loops = COUNT(nonces))
 {
     alone_and_tagged();
     hear_ping(s, 0, "m");
     hear_vers(s, "m", nonces[_i].nonce);
     ck_assert_int_eq(strstr(transcript(s), "name-taken") != NULL, nonces[_i].nonce < 1000);
 }
-END_TEST
 
-START_TEST(j5_a_duplicate_does_not_let_a_newcomer_take_the_name)
+TEST(j5_a_duplicate_does_not_let_a_newcomer_take_the_name)
 {
     alone_and_tagged();
     hear_ping(s, 0, "m");
@@ -1089,169 +1040,17 @@ START_TEST(j5_a_duplicate_does_not_let_a_newcomer_take_the_name)
     hear_vers(s, "m", 5);
     ck_assert(strstr(transcript(s), "name-taken") == NULL);
 }
-END_TEST
 
-START_TEST(j5_a_hist_that_speaks_for_me_is_no_rival)
+TEST(j5_a_hist_that_speaks_for_me_is_no_rival)
 {
     alone_and_tagged();
     hear_hist(s, 0, "m b");
     expect(s, "");
 }
-END_TEST
 
-START_TEST(j5_a_hist_that_speaks_for_me_gives_me_my_ring_back)
+TEST(j5_a_hist_that_speaks_for_me_gives_me_my_ring_back)
 {
     listening();
     hear_hist(s, 0, "m b");
     expect(s, "1.000   J1: m\n");
-}
-END_TEST
-
-// --- The suite ----------------------------------------------------------------------------------
-
-#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_j1_the_newcomer(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J1: the newcomer");
-    tcase_add_test(tcase, j1_says_init_and_vers_then_listens);
-    tcase_add_test(tcase, j1_one_question_is_enough);
-    tcase_add_test(tcase, j1_nobody_asks_who_has_been_answered);
-    tcase_add_test(tcase, j1_waits_for_the_next_beacon_where_there_are_python_nodes);
-    tcase_add_test(tcase, j1_waits_for_as_long_as_their_cycle_is);
-    tcase_add_test(tcase, j1_takes_the_ring_of_that_beacon);
-    tcase_add_test(tcase, j1_begins_when_nobody_spoke);
-    tcase_add_loop_test(tcase, j1_waits_out_the_tag_of_a_present_but_silent_member, 0,
-                        COUNT(present_members));
-    tcase_add_loop_test(tcase, j1_listens_two_and_a_half_gap_and_up_to_one_more_by_chance, 0,
-                        COUNT(listen_times));
-    tcase_add_test(tcase, j1_only_a_beacon_or_hist_counts_as_heard);
-    tcase_add_test(tcase, j1_a_beacon_ends_listening_and_gives_the_ring);
-    tcase_add_test(tcase, j1_a_newcomer_by_hist_is_not_expected_in_that_slot);
-    tcase_add_test(tcase, j1_a_ring_that_is_longer_than_mine_may_be_is_cut);
-    tcase_add_test(tcase, j1_a_disabled_node_is_quiet_and_learns_the_ring);
-    tcase_add_test(tcase, j2_enabled_for_the_first_time_it_says_init);
-    tcase_add_test(tcase, j2_enabling_a_node_whose_ring_is_long_silent_begins_to_listen);
-    tcase_add_test(tcase, j1_enabling_a_node_that_heard_nobody_begins_to_listen);
-    tcase_add_test(tcase, j1_joins_quietly_again_when_the_link_is_back);
-    tcase_add_test(tcase, j1_with_nobody_left_it_begins_a_ring_of_its_own);
-    tcase_add_test(tcase, j1_who_comes_is_quiet_for_two_and_a_half_gap_whatever_it_hears);
-    tcase_add_test(tcase, j1_nobody_waits_for_its_own_echo);
-}
-
-static void add_j1_those_that_are_there(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J1: those that are there");
-    tcase_add_loop_test(tcase, j1_a_newcomer_is_answered_by_the_ring_one_after_the_other, 0,
-                        COUNT(answers));
-    tcase_add_test(tcase, j1_the_holder_answers_at_once);
-    tcase_add_test(tcase, j1_the_holder_answers_whatever_others_have_said_of_it);
-    tcase_add_test(tcase, j1_a_node_that_is_not_ready_answers_nobody);
-    tcase_add_test(tcase, j1_a_node_that_listens_answers_nobody);
-    tcase_add_test(tcase, j1_one_answer_is_enough);
-    tcase_add_test(tcase, j1_a_turn_is_an_answer_too);
-    tcase_add_test(tcase, j1_many_newcomers_share_an_answer);
-    tcase_add_test(tcase, j1_the_next_newcomer_is_answered_one_gap_after_the_last);
-}
-
-static void add_m1_who_is_one_of_ours(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "M1: who is one of ours");
-    tcase_add_test(tcase, m1_a_ring_node_introduces_itself_once_right_before_its_next_beacon);
-    tcase_add_test(tcase, m1_who_answers_a_newcomer_has_introduced_itself);
-    tcase_add_test(tcase, m1_who_is_on_the_ring_and_not_ready_introduces_itself_within_a_gap);
-    tcase_add_test(tcase, m1_an_outsider_stays_silent);
-    tcase_add_loop_test(tcase, m1_who_has_a_place_tells_one_that_renews_that_it_is_there, 0,
-                        COUNT(renewals));
-    tcase_add_test(tcase, m1_it_says_so_once_for_each_renewal);
-    tcase_add_test(tcase, m1_who_reports_recover_says_who_it_is_within_a_gap);
-    tcase_add_test(tcase, m1_those_who_listen_introduce_themselves_at_a_random_time_in_one_gap);
-    tcase_add_test(tcase, m1_a_disabled_node_introduces_itself_to_nobody);
-}
-
-static void add_m5_in_a_crowd(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "M5: in a crowd");
-    tcase_add_loop_test(tcase, m5_words_are_spread_over_as_many_as_there_are, 0,
-                        sizeof crowds / sizeof *crowds);
-    tcase_add_loop_test(tcase, m5_a_newcomer_takes_the_number_that_the_transport_tells, 0,
-                        sizeof crowds / sizeof *crowds);
-    tcase_add_test(tcase, m5_that_number_ends_with_the_listening);
-    tcase_add_test(tcase, m5_that_number_is_not_for_a_later_enable);
-    tcase_add_test(tcase, m5_one_init_is_enough);
-    tcase_add_test(tcase, m5_who_listens_introduces_itself_once);
-}
-
-static void add_j5_the_later_one(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J5: the later one");
-    tcase_add_loop_test(tcase, j5_a_listening_node_stops_when_its_name_is_taken, 0,
-                        COUNT(other_nonces));
-    tcase_add_test(tcase, j5_a_process_that_leaves_takes_no_name);
-    tcase_add_test(tcase, j5_a_node_that_has_not_spoken_yet_stops_too);
-    tcase_add_test(tcase, j5_a_node_that_comes_back_is_the_later_one_again);
-    tcase_add_test(tcase, j5_stops_even_when_listening_ends_in_the_same_step);
-    tcase_add_test(tcase, j5_one_that_has_stopped_wants_no_more_timers);
-    tcase_add_test(tcase, j5_a_python_echo_of_my_name_is_a_set_and_nothing_else);
-    tcase_add_test(tcase, j5_its_own_vers_takes_no_name);
-}
-
-static void add_j5_the_older_one(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J5: the older one");
-    tcase_add_test(tcase, j5_of_two_that_start_the_older_one_stays);
-    tcase_add_loop_test(tcase, h1_vers_precedes_left_only_after_a_rival_was_stopped, 0, 2);
-    tcase_add_test(tcase, j5_only_one_init_can_be_the_echo);
-    tcase_add_test(tcase, j5_the_established_one_answers_at_most_once_a_gap);
-    tcase_add_test(tcase, j5_a_disabled_node_says_nothing);
-}
-
-static void add_j5_both_established(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J5: both established");
-    tcase_add_test(tcase, j5_a_beacon_of_my_name_ends_the_tag_and_i_say_who_i_am);
-    tcase_add_test(tcase, j5_a_beacon_of_my_name_ends_a_pending_turn_unheard);
-    tcase_add_test(tcase, j5_is_silent_for_two_gap_after_a_beacon_of_its_name);
-    tcase_add_loop_test(tcase, j5_of_two_established_the_higher_nonce_stops, 0, COUNT(nonces));
-    tcase_add_test(tcase, j5_a_name_counts_as_shared_for_two_longest_slots);
-    tcase_add_test(tcase, j5_later_a_lower_nonce_alone_stops_nobody);
-    tcase_add_test(tcase, j5_one_that_stopped_is_silent_for_good);
-}
-
-static void add_j5_echoes(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J5: echoes");
-    tcase_add_loop_test(tcase, j5_a_known_beacon_in_time_is_my_own_echo, 0, COUNT(echoes));
-    tcase_add_test(tcase, j5_duplicates_of_own_packets_do_not_end_the_tag);
-    tcase_add_loop_test(tcase, j5_the_nonce_decides_between_processes_with_equal_beacons, 0,
-                        COUNT(nonces));
-    tcase_add_test(tcase, j5_a_duplicate_does_not_let_a_newcomer_take_the_name);
-    tcase_add_test(tcase, j5_a_hist_that_speaks_for_me_is_no_rival);
-    tcase_add_test(tcase, j5_a_hist_that_speaks_for_me_gives_me_my_ring_back);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("join");
-    add_j1_the_newcomer(suite);
-    add_j1_those_that_are_there(suite);
-    add_m1_who_is_one_of_ours(suite);
-    add_m5_in_a_crowd(suite);
-    add_j5_the_later_one(suite);
-    add_j5_the_older_one(suite);
-    add_j5_both_established(suite);
-    add_j5_echoes(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

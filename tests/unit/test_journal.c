@@ -5,8 +5,8 @@
 #include "daemon/base/atomic_file.h"
 #include "daemon/journal/segments.h"
 #include "daemon/register/store/register_store.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <glob.h>
 #include <poll.h>
 #include <signal.h>
@@ -236,7 +236,10 @@ static void tear_down(void)
 
 // --- The store -----------------------------------------------------------------------------------
 
-START_TEST(crash_keeps_events_tags_removals_and_longer_sleeps)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 120);
+CASE("journal");
+
+TEST(crash_keeps_events_tags_removals_and_longer_sleeps)
 {
     set_many(3, NAME_ONLINE, 10);
     stop();
@@ -255,9 +258,8 @@ START_TEST(crash_keeps_events_tags_removals_and_longer_sleeps)
     ck_assert_uint_eq(register_find(&names, "s1")->row.for_s, 3600);
     ck_assert_int_eq(state_of("s2"), NAME_UNKNOWN);
 }
-END_TEST
 
-START_TEST(row_follows_its_event_without_a_pause)
+TEST(row_follows_its_event_without_a_pause)
 {
     set("a", NAME_ONLINE, 60);
     pass_ms(1000);
@@ -267,9 +269,8 @@ START_TEST(row_follows_its_event_without_a_pause)
     start();
     ck_assert_int_eq(state_of("a"), NAME_OFFLINE);
 }
-END_TEST
 
-START_TEST(change_is_flushed_without_a_request)
+TEST(change_is_flushed_without_a_request)
 {
     char text[1024];
     await_journal();
@@ -279,9 +280,8 @@ START_TEST(change_is_flushed_without_a_request)
     read_file(SEGMENT, text, sizeof text);
     ck_assert_ptr_nonnull(strstr(text, "[\"join\","));
 }
-END_TEST
 
-START_TEST(punctual_sleepers_cost_one_snapshot_an_hour)
+TEST(punctual_sleepers_cost_one_snapshot_an_hour)
 {
     set_many(200, NAME_ASLEEP, 300);
     pass_ms(100);
@@ -297,9 +297,8 @@ START_TEST(punctual_sleepers_cost_one_snapshot_an_hour)
     ck_assert_uint_eq(journal_end(journal), end);
     ck_assert_int_eq(flushes - before, 24);
 }
-END_TEST
 
-START_TEST(snapshot_waits_until_the_journal_outweighs_it)
+TEST(snapshot_waits_until_the_journal_outweighs_it)
 {
     set_many(5000, NAME_ONLINE, 10);
     pass_ms(100);
@@ -312,9 +311,8 @@ START_TEST(snapshot_waits_until_the_journal_outweighs_it)
     start();
     ck_assert_uint_eq(names.counts[NAME_ONLINE], 4999);
 }
-END_TEST
 
-START_TEST(flapping_name_is_limited_and_ends_right)
+TEST(flapping_name_is_limited_and_ends_right, .loops = 2)
 {
     const int flaps = 6000 + _i;
     for (int i = 1; i <= flaps; i++) {
@@ -330,9 +328,8 @@ START_TEST(flapping_name_is_limited_and_ends_right)
     ck_assert_int_eq((count_changes(JOURNAL_ORIGIN) - 1) % 2, flaps % 2);
     ck_assert_int_eq(state_of("x"), flaps % 2 ? NAME_ONLINE : NAME_OFFLINE);
 }
-END_TEST
 
-START_TEST(cut_at_any_byte_keeps_the_complete_lines)
+TEST(cut_at_any_byte_keeps_the_complete_lines)
 {
     char text[2048];
     const uint64_t begin = journal_claim(journal, "hook"), claimed = journal_end(journal);
@@ -362,7 +359,6 @@ START_TEST(cut_at_any_byte_keeps_the_complete_lines)
     }
     start();
 }
-END_TEST
 
 // Replaces the files of 0.6.0 by a snapshot, in a process that lives for that many steps.
 static void migrate_until_killed(const char *steps)
@@ -381,7 +377,7 @@ static void migrate_until_killed(const char *steps)
 
 static char *program;
 
-START_TEST(kill_at_each_step_of_a_snapshot_loses_nothing)
+TEST(kill_at_each_step_of_a_snapshot_loses_nothing)
 {
     static const char whole[] = "{\"format\":1,\"serial\":0}\n"
                                 "[\"old\",1,\"online\",\"new\",0,9,1,1,1,0,{}]\nend\n";
@@ -411,18 +407,16 @@ START_TEST(kill_at_each_step_of_a_snapshot_loses_nothing)
     ck_assert_int_eq(status, 0);
     ck_assert_int_gt(steps, 5);
 }
-END_TEST
 
-START_TEST(snapshot_follows_the_lines_that_it_covers)
+TEST(snapshot_follows_the_lines_that_it_covers)
 {
     set("x", NAME_ONLINE, 10);
     register_store_stop(&store, now.ns);
     await_snapshot();
     ck_assert_int_ge(flushes, 2);
 }
-END_TEST
 
-START_TEST(snapshot_beyond_the_journal_hides_no_later_line)
+TEST(snapshot_beyond_the_journal_hides_no_later_line)
 {
     set_many(50, NAME_ONLINE, 10);
     stop();
@@ -435,9 +429,8 @@ START_TEST(snapshot_beyond_the_journal_hides_no_later_line)
     ck_assert(store.is_intact);
     ck_assert_uint_eq(names.counts[NAME_ONLINE], 49);
 }
-END_TEST
 
-START_TEST(damaged_line_is_reported_and_the_others_count)
+TEST(damaged_line_is_reported_and_the_others_count)
 {
     char text[2048];
     set_many(3, NAME_ONLINE, 10);
@@ -451,9 +444,8 @@ START_TEST(damaged_line_is_reported_and_the_others_count)
     ck_assert_uint_eq(names.counts[NAME_ONLINE], 2);
     ck_assert_int_eq(count_changes(JOURNAL_ORIGIN), -1);
 }
-END_TEST
 
-START_TEST(partial_write_is_completed_later)
+TEST(partial_write_is_completed_later)
 {
     struct rlimit limit;
     struct stat status;
@@ -471,11 +463,10 @@ START_TEST(partial_write_is_completed_later)
     ck_assert(store.is_intact);
     ck_assert_uint_eq(names.counts[NAME_ONLINE], 100);
 }
-END_TEST
 
 // --- Receivers -----------------------------------------------------------------------------------
 
-START_TEST(receiver_resumes_in_an_old_segment)
+TEST(receiver_resumes_in_an_old_segment)
 {
     set("before", NAME_ONLINE, 10);
     journal_claim(journal, "kept");
@@ -491,9 +482,8 @@ START_TEST(receiver_resumes_in_an_old_segment)
     start();
     ck_assert_int_eq(count_changes(journal_claim(journal, "removed")), 0);
 }
-END_TEST
 
-START_TEST(idle_receiver_writes_nothing)
+TEST(idle_receiver_writes_nothing)
 {
     journal_claim(journal, "hook");
     set("x", NAME_ONLINE, 10);
@@ -502,9 +492,8 @@ START_TEST(idle_receiver_writes_nothing)
     journal_commit(journal, "hook", end);
     ck_assert_uint_eq(journal_end(journal), end);
 }
-END_TEST
 
-START_TEST(oldest_segment_goes_and_its_receiver_is_told)
+TEST(oldest_segment_goes_and_its_receiver_is_told)
 {
     const uint64_t position = journal_claim(journal, "hook");
     set("x", NAME_ONLINE, 10);
@@ -521,7 +510,6 @@ START_TEST(oldest_segment_goes_and_its_receiver_is_told)
     ck_assert_uint_eq(journal_claim(journal, "hook"), position);
     ck_assert_int_eq(count_changes(position), -1);
 }
-END_TEST
 
 // A sparse snapshot of the members that is larger than the free space makes the disk count as full.
 static void exhaust_disk(void)
@@ -532,7 +520,7 @@ static void exhaust_disk(void)
     ck_assert_int_eq(truncate("register", (off_t)(disk.f_bavail * disk.f_frsize + (1U << 30))), 0);
 }
 
-START_TEST(full_disk_loses_only_old_segments_that_a_snapshot_covers)
+TEST(full_disk_loses_only_old_segments_that_a_snapshot_covers)
 {
     ck_assert_int_eq(symlink("rows", "stations"), 0);
     fill(2);
@@ -559,10 +547,9 @@ START_TEST(full_disk_loses_only_old_segments_that_a_snapshot_covers)
     ck_assert(store.is_intact);
     ck_assert_int_eq(state_of("x"), NAME_ONLINE);
 }
-END_TEST
 
 // Without a directory, and with one that is locked.
-START_TEST(journal_in_memory_is_bounded_and_outlasts_a_rejoin)
+TEST(journal_in_memory_is_bounded_and_outlasts_a_rejoin, .loops = 2)
 {
     struct journal *stored = journal;
     await_journal();
@@ -578,11 +565,10 @@ START_TEST(journal_in_memory_is_bounded_and_outlasts_a_rejoin)
     journal_release(journal);
     journal = stored;
 }
-END_TEST
 
 // --- Formats -------------------------------------------------------------------------------------
 
-START_TEST(stored_copy_of_format_1_opens)
+TEST(stored_copy_of_format_1_opens)
 {
     static const char snapshot[] = "{\"format\":1,\"serial\":5,\"position\":14,\"stopped\":true}\n"
                                    "[\"a\",6,\"online\",\"new\",0,9,1,1,1,0,{}]\n"
@@ -609,9 +595,8 @@ START_TEST(stored_copy_of_format_1_opens)
     ck_assert_uint_eq(last.id, UINT64_C(0xfedcba9876543210));
     ck_assert_str_eq(last.more, "{\"tags\":{\"k\":\"v\"}}");
 }
-END_TEST
 
-START_TEST(later_format_is_set_aside)
+TEST(later_format_is_set_aside)
 {
     static const char later[] = "[\"format\",4]\n[\"news\"]\n";
     char text[64];
@@ -622,7 +607,6 @@ START_TEST(later_format_is_set_aside)
     ck_assert_str_eq(text, later);
     ck_assert(segments_are_stored(journal_segments(journal)));
 }
-END_TEST
 
 int main(int argc, char **argv)
 {
@@ -630,33 +614,5 @@ int main(int argc, char **argv)
         migrate_until_killed(argv[1]);
     }
     program = realpath(argv[0], NULL);
-    Suite *suite = suite_create("journal");
-    TCase *tests = tcase_create("journal");
-    tcase_set_timeout(tests, 120);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, crash_keeps_events_tags_removals_and_longer_sleeps);
-    tcase_add_test(tests, row_follows_its_event_without_a_pause);
-    tcase_add_test(tests, change_is_flushed_without_a_request);
-    tcase_add_test(tests, punctual_sleepers_cost_one_snapshot_an_hour);
-    tcase_add_test(tests, snapshot_waits_until_the_journal_outweighs_it);
-    tcase_add_loop_test(tests, flapping_name_is_limited_and_ends_right, 0, 2);
-    tcase_add_test(tests, cut_at_any_byte_keeps_the_complete_lines);
-    tcase_add_test(tests, kill_at_each_step_of_a_snapshot_loses_nothing);
-    tcase_add_test(tests, snapshot_follows_the_lines_that_it_covers);
-    tcase_add_test(tests, snapshot_beyond_the_journal_hides_no_later_line);
-    tcase_add_test(tests, damaged_line_is_reported_and_the_others_count);
-    tcase_add_test(tests, partial_write_is_completed_later);
-    tcase_add_test(tests, receiver_resumes_in_an_old_segment);
-    tcase_add_test(tests, idle_receiver_writes_nothing);
-    tcase_add_test(tests, oldest_segment_goes_and_its_receiver_is_told);
-    tcase_add_test(tests, full_disk_loses_only_old_segments_that_a_snapshot_covers);
-    tcase_add_loop_test(tests, journal_in_memory_is_bounded_and_outlasts_a_rejoin, 0, 2);
-    tcase_add_test(tests, stored_copy_of_format_1_opens);
-    tcase_add_test(tests, later_format_is_set_aside);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return test_run("journal");
 }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Tests when the tags of other nodes are deleted from a Serf agent (rule H4).
-#include <check.h>
 
+#include "harness/test.h"
 #include "transports/serf/leftovers.h"
-
-#include <stdlib.h>
 
 enum { PROCESS = 7 };
 
@@ -39,12 +37,15 @@ static void ask_in_vain(void)
     }
 }
 
+FIXTURE(.set_up = set_up);
+CASE("H4: tags on Serf");
+
 static const struct {
     uint64_t keepalive_s;
     int64_t after_ms;
 } timeouts[] = {{1, 6000}, {5, 6000}, {119, 120000}, {UINT64_MAX, 86400999}};
 
-START_TEST(silent_node_is_deleted_after_its_keepalive)
+TEST(silent_node_is_deleted_after_its_keepalive, .loops = sizeof timeouts / sizeof *timeouts)
 {
     list_node(PROCESS, timeouts[_i].keepalive_s);
     ask_in_vain();
@@ -54,9 +55,8 @@ START_TEST(silent_node_is_deleted_after_its_keepalive)
     ck_assert(leftovers_end_list(&tags, now_ms));
     ck_assert_int_eq(leftovers_deadline_ms(&tags), LEFTOVERS_NEVER);
 }
-END_TEST
 
-START_TEST(response_ends_the_doubt_and_restarts_the_count)
+TEST(response_ends_the_doubt_and_restarts_the_count)
 {
     list_node(PROCESS, 5);
     ask_in_vain();
@@ -65,18 +65,16 @@ START_TEST(response_ends_the_doubt_and_restarts_the_count)
     leftovers_doubt(&tags, "b", now_ms);
     ask_in_vain();
 }
-END_TEST
 
-START_TEST(undelivered_question_does_not_count)
+TEST(undelivered_question_does_not_count)
 {
     list_node(PROCESS, 5);
     ck_assert_uint_eq(leftovers_take_question(&tags, now_ms), PROCESS);
     ck_assert_int_eq(leftovers_deadline_ms(&tags), LEFTOVERS_NEVER);
     ck_assert_ptr_null(leftovers_take_deletion(&tags, now_ms + 3600000));
 }
-END_TEST
 
-START_TEST(later_node_is_asked_only_when_doubted)
+TEST(later_node_is_asked_only_when_doubted)
 {
     leftovers_end_list(&tags, now_ms);
     ck_assert(!list_node(PROCESS, 5));
@@ -85,9 +83,8 @@ START_TEST(later_node_is_asked_only_when_doubted)
     leftovers_doubt(&tags, "b", now_ms);
     ask();
 }
-END_TEST
 
-START_TEST(questions_of_others_count_but_do_not_shorten_the_wait)
+TEST(questions_of_others_count_but_do_not_shorten_the_wait)
 {
     leftovers_end_list(&tags, now_ms);
     list_node(PROCESS, 5);
@@ -100,16 +97,14 @@ START_TEST(questions_of_others_count_but_do_not_shorten_the_wait)
     ck_assert_int_eq(now_ms, 7000);
     ck_assert_ptr_nonnull(leftovers_take_deletion(&tags, now_ms));
 }
-END_TEST
 
-START_TEST(new_process_under_the_name_keeps_its_tag)
+TEST(new_process_under_the_name_keeps_its_tag)
 {
     list_node(PROCESS, 5);
     ask_in_vain();
     list_node(PROCESS + 1, 5);
     ck_assert_ptr_null(leftovers_take_deletion(&tags, now_ms));
 }
-END_TEST
 
 static void list_farewells(int count)
 {
@@ -119,7 +114,7 @@ static void list_farewells(int count)
     leftovers_end_list(&tags, now_ms);
 }
 
-START_TEST(farewell_is_kept_for_a_minute)
+TEST(farewell_is_kept_for_a_minute)
 {
     list_farewells(FAREWELLS_MAX);
     leftovers_responded(&tags, 1);
@@ -127,50 +122,17 @@ START_TEST(farewell_is_kept_for_a_minute)
     ck_assert_int_eq(leftovers_deadline_ms(&tags), now_ms + FAREWELL_MS);
     ck_assert(leftovers_take_deletion(&tags, now_ms + FAREWELL_MS)->is_farewell);
 }
-END_TEST
 
-START_TEST(oldest_farewell_makes_room_and_a_refusal_pauses)
+TEST(oldest_farewell_makes_room_and_a_refusal_pauses)
 {
     list_farewells(FAREWELLS_MAX + 1);
     ck_assert_uint_eq(leftovers_take_deletion(&tags, now_ms)->incarnation, 1);
     list_farewells(FAREWELLS_MAX + 1);
     ck_assert_ptr_null(leftovers_take_deletion(&tags, now_ms));
 }
-END_TEST
 
-START_TEST(table_is_bounded)
+TEST(table_is_bounded)
 {
     list_farewells(2 * LEFTOVERS_MAX);
     ck_assert_int_eq(tags.count, LEFTOVERS_MAX);
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("leftovers");
-    TCase *tests = add_case(suite, "H4: tags on Serf");
-    tcase_add_loop_test(tests, silent_node_is_deleted_after_its_keepalive, 0,
-                        sizeof timeouts / sizeof *timeouts);
-    tcase_add_test(tests, response_ends_the_doubt_and_restarts_the_count);
-    tcase_add_test(tests, undelivered_question_does_not_count);
-    tcase_add_test(tests, later_node_is_asked_only_when_doubted);
-    tcase_add_test(tests, questions_of_others_count_but_do_not_shorten_the_wait);
-    tcase_add_test(tests, new_process_under_the_name_keeps_its_tag);
-    tcase_add_test(tests, farewell_is_kept_for_a_minute);
-    tcase_add_test(tests, oldest_farewell_makes_room_and_a_refusal_pauses);
-    tcase_add_test(tests, table_is_bounded);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
