@@ -4,12 +4,11 @@
 // what a link tells it. The transport reads one packet in each round of the loop.
 #include "asyncactor/actor.h"
 #include "fake.h"
+#include "harness/test.h"
 #include "lib/link/link.h"
 #include "time_syscalls.h"
 
-#include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <time.h>
@@ -242,16 +241,18 @@ static int packets_before_the_timer(void)
 
 // --- The tests -----------------------------------------------------------------------------------
 
-START_TEST(a_packet_that_is_there_comes_before_the_timer)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("pump");
+
+TEST(a_packet_that_is_there_comes_before_the_timer)
 {
     be_due();
     send_packet();
     actor_link_dispatch(node);
     ck_assert_str_eq(told, "pt");
 }
-END_TEST
 
-START_TEST(all_packets_that_are_there_come_before_the_timer)
+TEST(all_packets_that_are_there_come_before_the_timer)
 {
     enum { MANY = 9 }; // fewer than the kernel queues
     be_due();
@@ -261,9 +262,8 @@ START_TEST(all_packets_that_are_there_come_before_the_timer)
     run_rounds();
     ck_assert_str_eq(told, "pppppppppt");
 }
-END_TEST
 
-START_TEST(a_packet_that_comes_meanwhile_comes_before_the_timer)
+TEST(a_packet_that_comes_meanwhile_comes_before_the_timer)
 {
     answers = 3;
     be_due();
@@ -271,9 +271,8 @@ START_TEST(a_packet_that_comes_meanwhile_comes_before_the_timer)
     run_rounds();
     ck_assert_str_eq(told, "ppppt");
 }
-END_TEST
 
-START_TEST(packets_of_a_thread_come_before_the_timer)
+TEST(packets_of_a_thread_come_before_the_timer)
 {
     be_due();
     listed = 2;
@@ -281,9 +280,8 @@ START_TEST(packets_of_a_thread_come_before_the_timer)
     run_rounds();
     ck_assert_str_eq(told, "ppt");
 }
-END_TEST
 
-START_TEST(a_flood_does_not_keep_the_timer_from_acting)
+TEST(a_flood_does_not_keep_the_timer_from_acting)
 {
     answers = 1000;
     be_due();
@@ -292,10 +290,9 @@ START_TEST(a_flood_does_not_keep_the_timer_from_acting)
     ck_assert_int_ge(packets_before_the_timer(), 200);
     ck_assert_int_le(packets_before_the_timer(), 300);
 }
-END_TEST
 
 // As after the process was stopped, and its threads too: one reads while the loop waits a moment.
-START_TEST(a_thread_gets_a_moment_before_a_late_timer)
+TEST(a_thread_gets_a_moment_before_a_late_timer)
 {
     deadline_ns = clock_boottime_ns() - NS_PER_S;
     link_schedule_requests(node, &group_handle);
@@ -309,10 +306,9 @@ START_TEST(a_thread_gets_a_moment_before_a_late_timer)
     actor_link_dispatch(node);
     ck_assert_str_eq(told, "ptt");
 }
-END_TEST
 
 // As it is nearly always: in the same round, and the next one waits.
-START_TEST(the_timer_acts_at_once_when_nothing_is_there)
+TEST(the_timer_acts_at_once_when_nothing_is_there)
 {
     be_due();
     actor_link_dispatch(node);
@@ -320,9 +316,8 @@ START_TEST(the_timer_acts_at_once_when_nothing_is_there)
     ck_assert(!uv_is_active((uv_handle_t *)&node->timer.after_reading));
     ck_assert(!uv_is_active((uv_handle_t *)&node->timer.stay_awake));
 }
-END_TEST
 
-START_TEST(the_next_round_waits_after_what_was_there)
+TEST(the_next_round_waits_after_what_was_there)
 {
     be_due();
     send_packet();
@@ -335,10 +330,9 @@ START_TEST(the_next_round_waits_after_what_was_there)
     actor_link_dispatch(node);
     ck_assert_str_eq(told, "ptt");
 }
-END_TEST
 
 // A packet may put it off.
-START_TEST(a_timer_that_is_no_longer_due_does_not_act)
+TEST(a_timer_that_is_no_longer_due_does_not_act)
 {
     be_due();
     send_packet();
@@ -347,7 +341,6 @@ START_TEST(a_timer_that_is_no_longer_due_does_not_act)
     actor_link_dispatch(node);
     ck_assert_str_eq(told, "p");
 }
-END_TEST
 
 // --- Peers ---------------------------------------------------------------------------------------
 
@@ -357,7 +350,7 @@ static void be_patient(void)
     uv_timer_start(&node->peers.timer, node->peers.timer.timer_cb, 0, 0);
 }
 
-START_TEST(who_was_told_of_in_time_is_not_given_up)
+TEST(who_was_told_of_in_time_is_not_given_up)
 {
     tell_of_b();
     opened.host_ops->down(opened.host, "a cable");
@@ -370,9 +363,8 @@ START_TEST(who_was_told_of_in_time_is_not_given_up)
     ck_assert_str_eq(told, "++");
     ck_assert(!uv_is_active((uv_handle_t *)&node->peers.timer));
 }
-END_TEST
 
-START_TEST(who_was_not_told_of_is_given_up)
+TEST(who_was_not_told_of_is_given_up)
 {
     tell_of_b();
     opened.host_ops->down(opened.host, "a cable");
@@ -380,29 +372,4 @@ START_TEST(who_was_not_told_of_is_given_up)
     be_patient();
     actor_link_dispatch(node);
     ck_assert_str_eq(told, "+-");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("link_timer");
-    TCase *tests = tcase_create("pump");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, a_packet_that_is_there_comes_before_the_timer);
-    tcase_add_test(tests, all_packets_that_are_there_come_before_the_timer);
-    tcase_add_test(tests, a_packet_that_comes_meanwhile_comes_before_the_timer);
-    tcase_add_test(tests, packets_of_a_thread_come_before_the_timer);
-    tcase_add_test(tests, a_flood_does_not_keep_the_timer_from_acting);
-    tcase_add_test(tests, a_thread_gets_a_moment_before_a_late_timer);
-    tcase_add_test(tests, the_timer_acts_at_once_when_nothing_is_there);
-    tcase_add_test(tests, the_next_round_waits_after_what_was_there);
-    tcase_add_test(tests, a_timer_that_is_no_longer_due_does_not_act);
-    tcase_add_test(tests, who_was_told_of_in_time_is_not_given_up);
-    tcase_add_test(tests, who_was_not_told_of_is_given_up);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

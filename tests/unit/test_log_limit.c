@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The rate limit of repeated warnings.
 #include "daemon/base/log_limit.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 static struct log_limit limit;
 
@@ -16,7 +15,9 @@ static const char *logged(const char *text, int second)
     return log_limit_admit(&limit, line, sizeof line, second * INT64_C(1000000000)) ? line : NULL;
 }
 
-START_TEST(a_repeated_line_is_logged_three_times_and_then_once_a_minute)
+CASE("log_limit");
+
+TEST(a_repeated_line_is_logged_three_times_and_then_once_a_minute)
 {
     ck_assert_pstr_eq(logged("a", 1), "a");
     ck_assert_pstr_eq(logged("a", 2), "a");
@@ -31,18 +32,4 @@ START_TEST(a_repeated_line_is_logged_three_times_and_then_once_a_minute)
     ck_assert_ptr_null(logged("a", 64));
     ck_assert_pstr_eq(logged("a", 200), "a (1 repeats were not logged)");
     ck_assert_pstr_eq(logged("a", 201), "a");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("log_limit");
-    TCase *tests = tcase_create("log_limit");
-    tcase_add_test(tests, a_repeated_line_is_logged_three_times_and_then_once_a_minute);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,8 +2,8 @@
 // The arguments and the lifetime of actor_join() and actor_leave(), on a bus in a new directory.
 // tests/system/case_member.py covers the reported changes.
 #include "asyncactor/member.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <ftw.h>
 #include <semaphore.h>
 #include <stdatomic.h>
@@ -50,7 +50,10 @@ static void leave_in_callback(void *context, const char *name)
     sem_post(&called);
 }
 
-START_TEST(bad_argument_is_logged)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("the short path");
+
+TEST(bad_argument_is_logged, .loops = 3)
 {
     const struct actor_callbacks callbacks = {.context = logged, .log = note_log};
     const char *arguments[] = {url, "g", "a"}, *subjects[] = {"url", "group", "name"};
@@ -58,19 +61,17 @@ START_TEST(bad_argument_is_logged)
     ck_assert_ptr_null(actor_join(arguments[0], arguments[1], arguments[2], &callbacks));
     ck_assert_msg(strcasestr(logged, subjects[_i]) != NULL, "%s", logged);
 }
-END_TEST
 
-START_TEST(null_selects_defaults)
+TEST(null_selects_defaults)
 {
     struct actor *actor = actor_join(url, NULL, NULL, NULL);
     ck_assert_str_eq(actor_group(actor), "default");
     ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
     ck_assert_int_eq(actor_leave(NULL), ACTOR_OK);
 }
-END_TEST
 
 // A program of an earlier release has a shorter struct, and one of a later release a longer one.
-START_TEST(members_beyond_the_size_are_ignored)
+TEST(members_beyond_the_size_are_ignored, .loops = 2)
 {
     const struct {
         struct actor_callbacks known;
@@ -80,9 +81,8 @@ START_TEST(members_beyond_the_size_are_ignored)
     ck_assert_ptr_null(actor_join_sized(url, "g", "", &callbacks.known, size));
     ck_assert_int_eq(logged[0] != '\0', _i == 1);
 }
-END_TEST
 
-START_TEST(padding_of_an_older_program_is_ignored)
+TEST(padding_of_an_older_program_is_ignored)
 {
     struct actor_callbacks callbacks;
     memset(&callbacks, 0xff, sizeof callbacks);
@@ -91,9 +91,8 @@ START_TEST(padding_of_an_older_program_is_ignored)
     ck_assert_ptr_nonnull(actor);
     ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
 }
-END_TEST
 
-START_TEST(cycle_is_applied_or_refused)
+TEST(cycle_is_applied_or_refused, .loops = 4)
 {
     const double cycles[] = {300, 2, -1, 1e30};
     const struct actor_callbacks callbacks = {
@@ -105,10 +104,9 @@ START_TEST(cycle_is_applied_or_refused)
     ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
     ck_assert_msg(_i < 2 || strstr(logged, "cycle") != NULL, "%s", logged);
 }
-END_TEST
 
 // The struct of release 0.6.0 ends with `cycle`.
-START_TEST(bad_leave_after_is_refused_unless_beyond_the_size)
+TEST(bad_leave_after_is_refused_unless_beyond_the_size)
 {
     const struct actor_callbacks callbacks = {
         .context = logged, .log = note_log, .leave_after = -1};
@@ -119,10 +117,9 @@ START_TEST(bad_leave_after_is_refused_unless_beyond_the_size)
     ck_assert_ptr_nonnull(actor);
     ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
 }
-END_TEST
 
 // The struct of an earlier release ends with `alive_within`.
-START_TEST(bad_lease_is_refused_unless_beyond_the_size)
+TEST(bad_lease_is_refused_unless_beyond_the_size, .loops = 4)
 {
     const double leases[] = {-1, 2.9, 23.1, 1e30};
     const struct actor_callbacks callbacks = {
@@ -134,9 +131,8 @@ START_TEST(bad_lease_is_refused_unless_beyond_the_size)
     ck_assert_ptr_nonnull(actor);
     ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
 }
-END_TEST
 
-START_TEST(leaving_in_a_callback_needs_a_second_call)
+TEST(leaving_in_a_callback_needs_a_second_call)
 {
     self = actor_join(url, "g", "a", &(struct actor_callbacks){.join = leave_in_callback});
     struct actor *other = actor_join(url, "g", "b", NULL);
@@ -145,7 +141,6 @@ START_TEST(leaving_in_a_callback_needs_a_second_call)
     ck_assert_int_eq(actor_leave(self), ACTOR_OK);
     ck_assert_int_eq(actor_leave(other), ACTOR_OK);
 }
-END_TEST
 
 static void read_announcement(void *context, const char *name)
 {
@@ -155,7 +150,7 @@ static void read_announcement(void *context, const char *name)
     sem_post(&called);
 }
 
-START_TEST(leave_callback_can_read_the_announcement)
+TEST(leave_callback_can_read_the_announcement, .loops = 2)
 {
     const struct actor_callbacks callbacks = {
         .join = read_announcement, .leave = read_announcement, .leave_after = 0.3 * _i};
@@ -167,9 +162,8 @@ START_TEST(leave_callback_can_read_the_announcement)
     ck_assert_int_gt(result, 0);
     ck_assert_int_eq(actor_leave(self), ACTOR_OK);
 }
-END_TEST
 
-START_TEST(other_actor_is_refused)
+TEST(other_actor_is_refused)
 {
     struct actor *joined = actor_join(url, "g", "a", NULL), *other = NULL;
     struct actor_config *config = actor_config_new();
@@ -178,28 +172,4 @@ START_TEST(other_actor_is_refused)
     actor_free(other);
     actor_config_free(config);
     ck_assert_int_eq(actor_leave(joined), ACTOR_OK);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("member");
-    TCase *tests = tcase_create("the short path");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_loop_test(tests, bad_argument_is_logged, 0, 3);
-    tcase_add_test(tests, null_selects_defaults);
-    tcase_add_loop_test(tests, members_beyond_the_size_are_ignored, 0, 2);
-    tcase_add_test(tests, padding_of_an_older_program_is_ignored);
-    tcase_add_loop_test(tests, cycle_is_applied_or_refused, 0, 4);
-    tcase_add_test(tests, bad_leave_after_is_refused_unless_beyond_the_size);
-    tcase_add_loop_test(tests, bad_lease_is_refused_unless_beyond_the_size, 0, 4);
-    tcase_add_test(tests, leaving_in_a_callback_needs_a_second_call);
-    tcase_add_loop_test(tests, leave_callback_can_read_the_announcement, 0, 2);
-    tcase_add_test(tests, other_actor_is_refused);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

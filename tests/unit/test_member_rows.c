@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Single rules for the rows of members (T1 to T9), with a few agents on an ideal channel.
 // tests/sim/test_topic.c has the random worlds.
-#include <check.h>
 
 #include "base/util/time_units.h"
+#include "harness/test.h"
 #include "presence/members/member_register.h"
 #include "presence/members/member_row.h"
 
@@ -198,7 +198,10 @@ static void reconnect(struct agent *agent)
 
 // --- T1: the state -------------------------------------------------------------------------------
 
-START_TEST(expiry_does_not_hide_an_orderly_end_or_a_removal)
+FIXTURE(.set_up = set_up, .timeout_s = TEST_NO_TIMEOUT);
+CASE("T1: expiry");
+
+TEST(expiry_does_not_hide_an_orderly_end_or_a_removal, .loops = 2)
 {
     start_pair(false, false);
     b->is_cut = true;
@@ -217,9 +220,10 @@ START_TEST(expiry_does_not_hide_an_orderly_end_or_a_removal)
         ck_assert_int_eq(row_of(agent, "x")->state, _i == 1 ? NAME_FORGOTTEN : NAME_OFFLINE);
     }
 }
-END_TEST
 
-START_TEST(farewell_corrects_the_reason_of_an_agent_that_has_missed_it)
+CASE("T1: farewell");
+
+TEST(farewell_corrects_the_reason_of_an_agent_that_has_missed_it, .loops = 2)
 {
     start_pair(true, true);
     see(a, "x", NAME_LOST);
@@ -232,9 +236,10 @@ START_TEST(farewell_corrects_the_reason_of_an_agent_that_has_missed_it)
     ck_assert_str_eq(world.topic, "a-x ");
     ck_assert_int_eq(row_of(a, "x")->reason, NAME_LEFT);
 }
-END_TEST
 
-START_TEST(isolated_agent_without_a_topic_causes_no_event)
+CASE("T1: isolated");
+
+TEST(isolated_agent_without_a_topic_causes_no_event)
 {
     start_pair(false, true);
     const int64_t since_ms = row_of(b, "x")->since_ms;
@@ -249,9 +254,10 @@ START_TEST(isolated_agent_without_a_topic_causes_no_event)
     ck_assert_str_eq(world.topic, "");
     ck_assert_int_eq(row_of(b, "x")->since_ms, since_ms);
 }
-END_TEST
 
-START_TEST(name_that_one_agent_drops_stays_on_another)
+CASE("T1: dropped");
+
+TEST(name_that_one_agent_drops_stays_on_another)
 {
     start_pair(true, true);
     a->members.facts.forget_ns = 5 * GAP_NS;
@@ -262,11 +268,12 @@ START_TEST(name_that_one_agent_drops_stays_on_another)
     ck_assert_int_eq(row_of(a, "x")->state, NAME_FORGOTTEN);
     ck_assert_int_eq(row_of(b, "x")->state, NAME_OFFLINE);
 }
-END_TEST
 
 // --- T2 and T3: the end of the topic -------------------------------------------------------------
 
-START_TEST(later_event_wins_and_an_overlap_raises_a_doubt)
+CASE("T2: later");
+
+TEST(later_event_wins_and_an_overlap_raises_a_doubt, .loops = 2)
 {
     const struct register_row join = {
         .topic = {.made_ms = 100, .acked_ms = _i == 0 ? 199 : 200, .count = 9, .is_join = true}};
@@ -279,11 +286,12 @@ START_TEST(later_event_wins_and_an_overlap_raises_a_doubt)
     // A clock that is behind still makes a later event.
     ck_assert_int_gt(topic_next_ms(&one.topic, 1), 210);
 }
-END_TEST
 
 // --- T4 and T7: ranks ----------------------------------------------------------------------------
 
-START_TEST(agents_that_start_together_know_their_ranks)
+CASE("T4: start");
+
+TEST(agents_that_start_together_know_their_ranks)
 {
     start(b, true);
     world.now_ns += GAP_NS / 8;
@@ -291,9 +299,10 @@ START_TEST(agents_that_start_together_know_their_ranks)
     run(5);
     ck_assert_str_eq(world.topic, "a+a a+b ");
 }
-END_TEST
 
-START_TEST(agent_whose_event_fails_ranks_last)
+CASE("T4: failure");
+
+TEST(agent_whose_event_fails_ranks_last)
 {
     start_pair(true, true);
     a->members.facts.has_failed = true;
@@ -305,9 +314,10 @@ START_TEST(agent_whose_event_fails_ranks_last)
     run(1);
     ck_assert_str_eq(world.topic, "b-x b+x ");
 }
-END_TEST
 
-START_TEST(newcomer_repeats_nothing_of_an_agent_that_stops)
+CASE("T7: stop");
+
+TEST(newcomer_repeats_nothing_of_an_agent_that_stops)
 {
     start(a, true);
     run(5);
@@ -323,11 +333,12 @@ START_TEST(newcomer_repeats_nothing_of_an_agent_that_stops)
     run(3 * TIMEOUT_GAPS);
     ck_assert_str_eq(world.topic, "a+a a+b a-a ");
 }
-END_TEST
 
 // --- T5 and T6: lost rows ------------------------------------------------------------------------
 
-START_TEST(count_stands_for_events_whose_rows_were_lost)
+CASE("T5: count");
+
+TEST(count_stands_for_events_whose_rows_were_lost)
 {
     start_pair(true, true);
     b->is_deaf = true;
@@ -339,9 +350,10 @@ START_TEST(count_stands_for_events_whose_rows_were_lost)
     run(2 * TIMEOUT_GAPS);
     ck_assert_str_eq(world.topic, "a-x a+x a-x ");
 }
-END_TEST
 
-START_TEST(claim_of_a_published_event_gets_the_row)
+CASE("T6: loser");
+
+TEST(claim_of_a_published_event_gets_the_row)
 {
     start_pair(true, true);
     b->is_deaf = true;
@@ -351,9 +363,10 @@ START_TEST(claim_of_a_published_event_gets_the_row)
     run(2 * TIMEOUT_GAPS);
     ck_assert_str_eq(world.topic, "a-x ");
 }
-END_TEST
 
-START_TEST(digest_repairs_a_lost_removal_and_then_becomes_rare)
+CASE("T6: digest");
+
+TEST(digest_repairs_a_lost_removal_and_then_becomes_rare)
 {
     start_pair(false, false);
     a->members.facts.is_ordered = b->members.facts.is_ordered = false;
@@ -370,9 +383,10 @@ START_TEST(digest_repairs_a_lost_removal_and_then_becomes_rare)
     run(5 * HOUR_GAPS);
     ck_assert_int_eq(a->tells + b->tells - before, 5);
 }
-END_TEST
 
-START_TEST(new_agent_gets_the_missing_but_no_program_that_has_ended_long_ago)
+CASE("T6: new");
+
+TEST(new_agent_gets_the_missing_but_no_program_that_has_ended_long_ago)
 {
     start_pair(true, true);
     show("y", NAME_NEW);
@@ -386,9 +400,10 @@ START_TEST(new_agent_gets_the_missing_but_no_program_that_has_ended_long_ago)
                      HOUR_GAPS * GAP_NS);
     ck_assert_ptr_null(register_find(&c->members.names, "y"));
 }
-END_TEST
 
-START_TEST(malformed_row_is_refused)
+CASE("T6: malformed");
+
+TEST(malformed_row_is_refused)
 {
     struct told_row told = {.name = "x", .row = {.serial = EPOCH_MS, .state = NAME_ONLINE}}, read;
     uint8_t bytes[TOLD_ROW_MAX_BYTES + 1] = {0};
@@ -404,11 +419,12 @@ START_TEST(malformed_row_is_refused)
     told.row.since_ms = REGISTER_TIME_MAX_MS;
     ck_assert(!member_row_decode(bytes, member_row_encode(&told, bytes), &read));
 }
-END_TEST
 
 // --- T8: interruptions ---------------------------------------------------------------------------
 
-START_TEST(joins_are_repeated_only_if_a_witness_has_vanished)
+CASE("T8: witness");
+
+TEST(joins_are_repeated_only_if_a_witness_has_vanished, .loops = 2)
 {
     start_pair(true, true);
     reconnect(b);
@@ -420,9 +436,10 @@ START_TEST(joins_are_repeated_only_if_a_witness_has_vanished)
     run(3 * TIMEOUT_GAPS);
     ck_assert_str_eq(world.topic, _i == 0 ? "b-a " : "b-a b+b b+x ");
 }
-END_TEST
 
-START_TEST(reinstalled_agent_does_not_trust_the_file_of_a_returning_one)
+CASE("T8: reinstalled");
+
+TEST(reinstalled_agent_does_not_trust_the_file_of_a_returning_one)
 {
     start_pair(true, true);
     b->is_cut = true;
@@ -436,11 +453,12 @@ START_TEST(reinstalled_agent_does_not_trust_the_file_of_a_returning_one)
     run(5);
     ck_assert_ptr_nonnull(strstr(world.topic, "+b"));
 }
-END_TEST
 
 // --- T9: writers ---------------------------------------------------------------------------------
 
-START_TEST(writer_is_the_first_agent_with_the_key_and_with_stations)
+CASE("T9: writer");
+
+TEST(writer_is_the_first_agent_with_the_key_and_with_stations)
 {
     start_pair(true, true);
     start(c, true);
@@ -452,42 +470,4 @@ START_TEST(writer_is_the_first_agent_with_the_key_and_with_stations)
     run(1);
     ck_assert(!member_register_is_writer(&b->members, TRAIT_SUMMARY));
     ck_assert(member_register_is_writer(&c->members, TRAIT_SUMMARY));
-}
-END_TEST
-
-static void add_case(Suite *suite, const char *name, const TTest *test, int variants)
-{
-    TCase *tests = tcase_create(name);
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_set_timeout(tests, 0);
-    tcase_add_loop_test(tests, test, 0, variants);
-    suite_add_tcase(suite, tests);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("member rows");
-    add_case(suite, "T1: expiry", expiry_does_not_hide_an_orderly_end_or_a_removal, 2);
-    add_case(suite, "T1: farewell", farewell_corrects_the_reason_of_an_agent_that_has_missed_it, 2);
-    add_case(suite, "T1: isolated", isolated_agent_without_a_topic_causes_no_event, 1);
-    add_case(suite, "T1: dropped", name_that_one_agent_drops_stays_on_another, 1);
-    add_case(suite, "T2: later", later_event_wins_and_an_overlap_raises_a_doubt, 2);
-    add_case(suite, "T4: start", agents_that_start_together_know_their_ranks, 1);
-    add_case(suite, "T4: failure", agent_whose_event_fails_ranks_last, 1);
-    add_case(suite, "T5: count", count_stands_for_events_whose_rows_were_lost, 1);
-    add_case(suite, "T6: loser", claim_of_a_published_event_gets_the_row, 1);
-    add_case(suite, "T6: digest", digest_repairs_a_lost_removal_and_then_becomes_rare, 1);
-    add_case(suite, "T6: new", new_agent_gets_the_missing_but_no_program_that_has_ended_long_ago,
-             1);
-    add_case(suite, "T6: malformed", malformed_row_is_refused, 1);
-    add_case(suite, "T7: stop", newcomer_repeats_nothing_of_an_agent_that_stops, 1);
-    add_case(suite, "T8: witness", joins_are_repeated_only_if_a_witness_has_vanished, 2);
-    add_case(suite, "T8: reinstalled", reinstalled_agent_does_not_trust_the_file_of_a_returning_one,
-             1);
-    add_case(suite, "T9: writer", writer_is_the_first_agent_with_the_key_and_with_stations, 1);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

@@ -2,10 +2,10 @@
 // Tests connections between members, with real sockets of this host in one loop: who meets whom,
 // what becomes of two connections between the same two, and that strangers cost a count and nothing
 // else.
+#include "harness/test.h"
 #include "strict/net/mesh.h"
 #include "time_syscalls.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <malloc.h>
@@ -336,7 +336,10 @@ static bool post(struct member *from, const struct member *to, uint64_t number, 
     return mesh_send(from->mesh, to->id, (uint8_t)number, parts, 3);
 }
 
-START_TEST(frames_of_all_sizes_come_whole_and_in_order)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("wire");
+
+TEST(frames_of_all_sizes_come_whole_and_in_order)
 {
     static const size_t sizes[] = {0, 1, 10, 65514, 65515, 65536, 200000, MESH_FRAME_MAX};
     uint64_t number = 0, bytes = 0;
@@ -356,9 +359,8 @@ START_TEST(frames_of_all_sizes_come_whole_and_in_order)
     ck_assert_uint_eq(mesh_queued_bytes(a.mesh, b.id), 0);
     ck_assert(!post(&a, &b, 0, MESH_FRAME_MAX + 1));
 }
-END_TEST
 
-START_TEST(what_is_sent_in_one_round_leaves_in_one_write)
+TEST(what_is_sent_in_one_round_leaves_in_one_write)
 {
     meet();
     sends = 0;
@@ -369,9 +371,8 @@ START_TEST(what_is_sent_in_one_round_leaves_in_one_write)
     ck_assert_int_eq(sends, 1);
     ck_assert(!b.is_wrong);
 }
-END_TEST
 
-START_TEST(a_queue_has_an_end)
+TEST(a_queue_has_an_end)
 {
     uint64_t sent = 0;
     meet();
@@ -385,9 +386,8 @@ START_TEST(a_queue_has_an_end)
     ck_assert(!b.is_wrong);
     ck_assert(!post(&a, &c, 0, 1)); // is not there
 }
-END_TEST
 
-START_TEST(memory_goes_back_when_little_is_said)
+TEST(memory_goes_back_when_little_is_said)
 {
     uint64_t sent = 0;
     meet();
@@ -406,9 +406,8 @@ START_TEST(memory_goes_back_when_little_is_said)
     ck_assert_uint_lt(mallinfo2().uordblks, before + 20000);
 #endif
 }
-END_TEST
 
-START_TEST(a_frame_that_no_member_would_send_ends_the_connection)
+TEST(a_frame_that_no_member_would_send_ends_the_connection)
 {
     meet();
     b.refuses = true;
@@ -420,9 +419,8 @@ START_TEST(a_frame_that_no_member_would_send_ends_the_connection)
     b.refuses = false;
     UNTIL(a.ups == 2 && b.ups == 2)
 }
-END_TEST
 
-START_TEST(a_wire_can_be_freed_in_a_callback)
+TEST(a_wire_can_be_freed_in_a_callback)
 {
     meet();
     b.frees = true;
@@ -432,9 +430,8 @@ START_TEST(a_wire_can_be_freed_in_a_callback)
     ck_assert_uint_eq(b.frames, 1);
     ck_assert_int_eq(b.downs, 0);
 }
-END_TEST
 
-START_TEST(a_good_bye_is_sent_before_the_end)
+TEST(a_good_bye_is_sent_before_the_end)
 {
     meet();
     post(&a, &b, 0, 10);
@@ -443,11 +440,10 @@ START_TEST(a_good_bye_is_sent_before_the_end)
     UNTIL(b.downs == 1)
     ck_assert_uint_eq(b.frames, 1);
 }
-END_TEST
 
 // A member that ends with unread bytes resets the connection. The other finds that out when it
 // reads (0), or when it writes (1).
-START_TEST(a_good_bye_outlives_a_reset)
+TEST(a_good_bye_outlives_a_reset, .loops = 2)
 {
     meet();
     post(&b, &a, 0, 10);
@@ -462,11 +458,10 @@ START_TEST(a_good_bye_outlives_a_reset)
     UNTIL(b.downs == 1 && a.mesh == NULL)
     ck_assert_uint_eq(b.frames, 1);
 }
-END_TEST
 
 // --- Who may meet --------------------------------------------------------------------------------
 
-START_TEST(another_key_opens_nothing)
+TEST(another_key_opens_nothing, .loops = 2)
 {
     struct mesh_config config = config_of(&c, 3);
     config.key = _i == 0 ? other_key : NULL;
@@ -483,9 +478,8 @@ START_TEST(another_key_opens_nothing)
     ck_assert_int_eq(c.lines, 1);
     ck_assert_ptr_nonnull(strstr(c.line, "wrong or missing key"));
 }
-END_TEST
 
-START_TEST(without_a_key_only_this_host_is_heard)
+TEST(without_a_key_only_this_host_is_heard)
 {
     static const char *const all[] = {"0.0.0.0:0", "[::]:0", "10.0.0.1:0"};
     static const char *const local[] = {"127.0.0.2:0", "[::1]:0", "unix:/tmp/test_mesh.sock"};
@@ -505,9 +499,8 @@ START_TEST(without_a_key_only_this_host_is_heard)
     mesh_set_endpoints(c.mesh, 1, &far, 1);
     ck_assert_ptr_nonnull(strstr(c.line, "another host needs a key"));
 }
-END_TEST
 
-START_TEST(what_is_no_place_is_refused)
+TEST(what_is_no_place_is_refused)
 {
     static const char *const bad[] = {
         "",      "127.0.0.1",       ":7",   "127.0.0.1:",   "a.host:7", "127.0.0.1:7x",
@@ -523,9 +516,8 @@ START_TEST(what_is_no_place_is_refused)
     ck_assert_int_eq(mesh_new(&c.mesh, &config, why, sizeof why), -1);
     ck_assert_ptr_nonnull(strstr(why, strerror(EADDRINUSE)));
 }
-END_TEST
 
-START_TEST(members_meet_at_a_path_that_a_killed_process_has_left)
+TEST(members_meet_at_a_path_that_a_killed_process_has_left)
 {
     char why[400];
     struct mesh_config config = config_of(&c, 3);
@@ -545,9 +537,8 @@ START_TEST(members_meet_at_a_path_that_a_killed_process_has_left)
     }
     unlink("/tmp/test_mesh.sock");
 }
-END_TEST
 
-START_TEST(clusters_keep_apart)
+TEST(clusters_keep_apart)
 {
     struct mesh_config config = config_of(&c, 3);
     config.cluster = 6;
@@ -559,10 +550,9 @@ START_TEST(clusters_keep_apart)
     ck_assert_int_eq(a.ups + c.ups, 0);
     ck_assert_uint_gt(mesh_dropped(c.mesh, MESH_DROP_FOREIGN), 0);
 }
-END_TEST
 
 // Two that have none meet; what each becomes a member of is told to the other.
-START_TEST(a_member_without_a_cluster_meets_any)
+TEST(a_member_without_a_cluster_meets_any)
 {
     mesh_set_cluster(a.mesh, 0);
     mesh_set_cluster(b.mesh, 0);
@@ -576,9 +566,8 @@ START_TEST(a_member_without_a_cluster_meets_any)
     UNTIL(a.foreign > 0 && b.foreign > 0)
     ck_assert(!mesh_is_up(a.mesh, b.id));
 }
-END_TEST
 
-START_TEST(somebody_else_may_be_at_a_place_now)
+TEST(somebody_else_may_be_at_a_place_now)
 {
     const char *place = mesh_endpoint(b.mesh);
     mesh_set_endpoints(a.mesh, 7, &place, 1);
@@ -586,13 +575,12 @@ START_TEST(somebody_else_may_be_at_a_place_now)
     ck_assert_ptr_nonnull(strstr(a.line, "a different member listens"));
     ck_assert_int_eq(a.ups + b.ups, 0);
 }
-END_TEST
 
 // --- Two connections between the same two --------------------------------------------------------
 
 // The one who is to dial knows a wrong place, and the other one waits for long before it dials
 // itself. Then both do at once.
-START_TEST(two_that_dial_each_other_keep_one_connection)
+TEST(two_that_dial_each_other_keep_one_connection)
 {
     const char *nowhere = "127.0.0.1:1";
     mesh_set_endpoints(a.mesh, b.id, &nowhere, 1);
@@ -613,9 +601,8 @@ START_TEST(two_that_dial_each_other_keep_one_connection)
     post(&b, &a, from_b, 10);
     UNTIL(a.frames == 1 && b.frames == 1)
 }
-END_TEST
 
-START_TEST(who_is_reached_by_nobody_dials_in_the_end)
+TEST(who_is_reached_by_nobody_dials_in_the_end)
 {
     know(&b, &a);
     uv_run(&loop, UV_RUN_NOWAIT);
@@ -623,12 +610,11 @@ START_TEST(who_is_reached_by_nobody_dials_in_the_end)
     pass(3);
     UNTIL(a.ups == 1 && b.ups == 1)
 }
-END_TEST
 
 // --- Two processes with one id (Q20) -------------------------------------------------------------
 
 // The second process waits while the first is connected, and is accepted when the first has ended.
-START_TEST(a_restarted_member_is_accepted_when_its_old_connection_has_ended)
+TEST(a_restarted_member_is_accepted_when_its_old_connection_has_ended, .loops = 2)
 {
     struct member *other = _i == 0 ? &b : &a, *first = _i == 0 ? &a : &b;
     struct mesh_config config = config_of(&c, first->id);
@@ -647,9 +633,8 @@ START_TEST(a_restarted_member_is_accepted_when_its_old_connection_has_ended)
     post(&c, other, 0, 10);
     UNTIL(other->frames == 1)
 }
-END_TEST
 
-START_TEST(a_peer_reports_the_copy_of_a_live_member)
+TEST(a_peer_reports_the_copy_of_a_live_member)
 {
     struct mesh_config config = config_of(&c, a.id);
     meet();
@@ -662,9 +647,8 @@ START_TEST(a_peer_reports_the_copy_of_a_live_member)
     ck_assert_uint_gt(mesh_dropped(b.mesh, MESH_DROP_DUPLICATE), 0);
     ck_assert_int_eq(a.duplicates + a.downs + b.downs, 0);
 }
-END_TEST
 
-START_TEST(a_stopped_copy_does_not_count_against_the_next_process)
+TEST(a_stopped_copy_does_not_count_against_the_next_process)
 {
     struct mesh_config config = config_of(&c, a.id);
     meet();
@@ -681,9 +665,8 @@ START_TEST(a_stopped_copy_does_not_count_against_the_next_process)
     UNTIL(c.downs > 0)
     ck_assert_int_eq(c.duplicates, 0);
 }
-END_TEST
 
-START_TEST(a_copy_finds_its_original_but_not_itself)
+TEST(a_copy_finds_its_original_but_not_itself)
 {
     struct mesh_config config = config_of(&c, a.id);
     start(&c, &config);
@@ -692,11 +675,10 @@ START_TEST(a_copy_finds_its_original_but_not_itself)
     UNTIL(c.duplicates == 1 && mesh_dropped(a.mesh, MESH_DROP_DUPLICATE) == 1)
     ck_assert_int_eq(a.duplicates + a.ups + b.ups + c.ups + c.lines, 0);
 }
-END_TEST
 
 // --- Addresses -----------------------------------------------------------------------------------
 
-START_TEST(a_host_name_is_resolved)
+TEST(a_host_name_is_resolved, .loops = 2)
 {
     char name[64];
     const char *endpoint = name;
@@ -715,9 +697,8 @@ START_TEST(a_host_name_is_resolved)
     ck_assert_ptr_nonnull(mesh_failure(a.mesh, b.id, &endpoint));
     ck_assert_str_eq(endpoint, name);
 }
-END_TEST
 
-START_TEST(the_preferred_port_is_used_if_it_is_free)
+TEST(the_preferred_port_is_used_if_it_is_free)
 {
     char before[128];
     struct mesh_config config = config_of(&c, 3);
@@ -730,9 +711,8 @@ START_TEST(the_preferred_port_is_used_if_it_is_free)
     start(&c, &config);
     ck_assert_str_eq(mesh_endpoint(c.mesh), before);
 }
-END_TEST
 
-START_TEST(a_lost_connection_is_made_anew)
+TEST(a_lost_connection_is_made_anew)
 {
     struct mesh_config config = config_of(&c, 2);
     char place[128];
@@ -748,7 +728,6 @@ START_TEST(a_lost_connection_is_made_anew)
     ck_assert_int_eq(a.downs, 1); // who has said so need not be told
     ck_assert(!mesh_is_up(a.mesh, 2));
 }
-END_TEST
 
 // --- Strangers -----------------------------------------------------------------------------------
 
@@ -768,7 +747,7 @@ static const struct {
      90},
 };
 
-START_TEST(garbage_costs_a_count)
+TEST(garbage_costs_a_count, .loops = sizeof garbage / sizeof *garbage)
 {
     static const enum mesh_drop reasons[] = {MESH_DROP_BROKEN, MESH_DROP_BROKEN, MESH_DROP_BROKEN,
                                              MESH_DROP_BROKEN, MESH_DROP_KEY,    MESH_DROP_VERSION};
@@ -790,9 +769,8 @@ START_TEST(garbage_costs_a_count)
     close(fd);
     ck_assert_int_eq(a.downs + b.downs, 0);
 }
-END_TEST
 
-START_TEST(a_recorded_meeting_opens_nothing)
+TEST(a_recorded_meeting_opens_nothing)
 {
     uint8_t said[512], answer[125];
     size_t len = record_meeting(said, sizeof said);
@@ -808,9 +786,8 @@ START_TEST(a_recorded_meeting_opens_nothing)
     ck_assert_int_eq(b.downs, 1);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_greeting_that_is_sent_back_opens_nothing)
+TEST(a_greeting_that_is_sent_back_opens_nothing)
 {
     uint8_t hello[HANDSHAKE_HELLO_BYTES];
     int fd = overhear(hello);
@@ -820,9 +797,8 @@ START_TEST(a_greeting_that_is_sent_back_opens_nothing)
     ck_assert_int_eq(a.ups, 0);
     close(fd);
 }
-END_TEST
 
-START_TEST(who_says_nothing_is_sent_away)
+TEST(who_says_nothing_is_sent_away)
 {
     int fd = call(port_of(&b));
     meet();
@@ -836,9 +812,8 @@ START_TEST(who_says_nothing_is_sent_away)
     ck_assert(mesh_is_up(a.mesh, b.id));
     close(fd);
 }
-END_TEST
 
-START_TEST(a_thousand_strangers_leave_room_for_members)
+TEST(a_thousand_strangers_leave_room_for_members)
 {
     static int fds[MANY];
     struct rlimit limit;
@@ -864,10 +839,9 @@ START_TEST(a_thousand_strangers_leave_room_for_members)
         close(fds[i]);
     }
 }
-END_TEST
 
 // Its host confirms what came, until it has no more room, and then that it has none.
-START_TEST(a_member_that_reads_nothing_is_waited_for)
+TEST(a_member_that_reads_nothing_is_waited_for)
 {
     uv_loop_t idle;
     uint64_t sent = 0;
@@ -898,7 +872,6 @@ START_TEST(a_member_that_reads_nothing_is_waited_for)
     uv_run(&idle, UV_RUN_DEFAULT);
     ck_assert_int_eq(uv_loop_close(&idle), 0);
 }
-END_TEST
 
 // --- A host that vanishes ------------------------------------------------------------------------
 
@@ -928,7 +901,7 @@ static void set_cable(bool plugged)
 
 // In a network of its own, whose one interface goes down: nobody is told that a connection has
 // ended.
-START_TEST(a_host_that_vanishes_is_given_up_and_found_again)
+TEST(a_host_that_vanishes_is_given_up_and_found_again)
 {
     if (!has_tcp_info()) {
         printf("skipped: this emulator has no TCP_INFO\n");
@@ -961,50 +934,4 @@ START_TEST(a_host_that_vanishes_is_given_up_and_found_again)
         ck_assert_int_eq(setns(before, CLONE_NEWNET), 0);
     }
     close(before);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("wire");
-    TCase *tests = tcase_create("wire");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, frames_of_all_sizes_come_whole_and_in_order);
-    tcase_add_test(tests, what_is_sent_in_one_round_leaves_in_one_write);
-    tcase_add_test(tests, a_queue_has_an_end);
-    tcase_add_test(tests, memory_goes_back_when_little_is_said);
-    tcase_add_test(tests, a_frame_that_no_member_would_send_ends_the_connection);
-    tcase_add_test(tests, a_wire_can_be_freed_in_a_callback);
-    tcase_add_test(tests, a_good_bye_is_sent_before_the_end);
-    tcase_add_loop_test(tests, a_good_bye_outlives_a_reset, 0, 2);
-    tcase_add_loop_test(tests, another_key_opens_nothing, 0, 2);
-    tcase_add_test(tests, without_a_key_only_this_host_is_heard);
-    tcase_add_test(tests, what_is_no_place_is_refused);
-    tcase_add_test(tests, members_meet_at_a_path_that_a_killed_process_has_left);
-    tcase_add_test(tests, clusters_keep_apart);
-    tcase_add_test(tests, a_member_without_a_cluster_meets_any);
-    tcase_add_test(tests, somebody_else_may_be_at_a_place_now);
-    tcase_add_test(tests, two_that_dial_each_other_keep_one_connection);
-    tcase_add_test(tests, who_is_reached_by_nobody_dials_in_the_end);
-    tcase_add_loop_test(tests, a_restarted_member_is_accepted_when_its_old_connection_has_ended, 0,
-                        2);
-    tcase_add_test(tests, a_peer_reports_the_copy_of_a_live_member);
-    tcase_add_test(tests, a_stopped_copy_does_not_count_against_the_next_process);
-    tcase_add_test(tests, a_copy_finds_its_original_but_not_itself);
-    tcase_add_loop_test(tests, a_host_name_is_resolved, 0, 2);
-    tcase_add_test(tests, the_preferred_port_is_used_if_it_is_free);
-    tcase_add_test(tests, a_lost_connection_is_made_anew);
-    tcase_add_loop_test(tests, garbage_costs_a_count, 0, sizeof garbage / sizeof *garbage);
-    tcase_add_test(tests, a_recorded_meeting_opens_nothing);
-    tcase_add_test(tests, a_greeting_that_is_sent_back_opens_nothing);
-    tcase_add_test(tests, who_says_nothing_is_sent_away);
-    tcase_add_test(tests, a_thousand_strangers_leave_room_for_members);
-    tcase_add_test(tests, a_member_that_reads_nothing_is_waited_for);
-    tcase_add_test(tests, a_host_that_vanishes_is_given_up_and_found_again);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Messages: every reason to drop one can be told from all others in a log (M2).
-#include <check.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "core/base/message.h"
+#include "harness/test.h"
 
-START_TEST(m2_each_reason_has_a_text_of_its_own)
+CASE("message");
+
+TEST(m2_each_reason_has_a_text_of_its_own, .loops = DROP_COUNT)
 {
     const char *text = drop_text((enum drop)_i);
     ck_assert_uint_gt(strlen(text), strlen("?"));
@@ -15,9 +16,8 @@ START_TEST(m2_each_reason_has_a_text_of_its_own)
         ck_assert_str_ne(text, drop_text((enum drop)other));
     }
 }
-END_TEST
 
-START_TEST(m2_the_bounds_are_those_of_the_paper)
+TEST(m2_the_bounds_are_those_of_the_paper)
 {
     ck_assert_int_eq(MESSAGE_MAX_BYTES, 4096);
     ck_assert_int_eq(MESSAGE_MAX_DEPTH, 8);
@@ -25,19 +25,4 @@ START_TEST(m2_the_bounds_are_those_of_the_paper)
     ck_assert_int_eq(VALUE_MAX_BYTES, 256);
     ck_assert_int_eq(VALUE_MAX_DEPTH, MESSAGE_MAX_DEPTH - 1);
     ck_assert_int_eq(NAME_MAX_BYTES, 64);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("message");
-    TCase *tests = tcase_create("message");
-    tcase_add_loop_test(tests, m2_each_reason_has_a_text_of_its_own, 0, DROP_COUNT);
-    tcase_add_test(tests, m2_the_bounds_are_those_of_the_paper);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Tests which published packet an echo from the broker is matched to (J3).
-#include <check.h>
 
+#include "harness/test.h"
 #include "transports/mqtt/echo.h"
-
-#include <stdlib.h>
 
 static struct mqtt_echo_list all;
 static struct mqtt_echoes echoes;
@@ -33,7 +31,10 @@ static int64_t receive(char packet)
     return mqtt_echoes_match(&echoes, &packet, 1);
 }
 
-START_TEST(a_repeated_packet_does_not_acknowledge_the_one_in_between)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("echo");
+
+TEST(a_repeated_packet_does_not_acknowledge_the_one_in_between)
 {
     publish("vbv");
     ck_assert_int_eq(receive('v'), 1);
@@ -42,39 +43,19 @@ START_TEST(a_repeated_packet_does_not_acknowledge_the_one_in_between)
     ck_assert_int_eq(receive('v'), 3);
     ck_assert_int_eq(mqtt_echoes_missing_of_all_ns(&all), INT64_MAX);
 }
-END_TEST
 
-START_TEST(a_lone_node_recovers_from_a_lost_echo)
+TEST(a_lone_node_recovers_from_a_lost_echo)
 {
     publish("bb");
     ck_assert_int_eq(receive('b'), 2);
     ck_assert_int_eq(mqtt_echoes_missing_ns(&echoes), INT64_MAX);
     ck_assert_int_eq(receive('b'), 1); // the echo was only late
 }
-END_TEST
 
-START_TEST(an_echo_ends_the_wait_for_earlier_packets)
+TEST(an_echo_ends_the_wait_for_earlier_packets)
 {
     publish("vbp");
     ck_assert_int_eq(receive('x'), 0);
     ck_assert_int_eq(receive('p'), 3);
     ck_assert_int_eq(mqtt_echoes_missing_of_all_ns(&all), INT64_MAX);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("mqtt_echo");
-    TCase *tests = tcase_create("echo");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, a_repeated_packet_does_not_acknowledge_the_one_in_between);
-    tcase_add_test(tests, a_lone_node_recovers_from_a_lost_echo);
-    tcase_add_test(tests, an_echo_ends_the_wait_for_earlier_packets);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

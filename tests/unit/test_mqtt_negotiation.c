@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Tests what is asked of a broker after each refusal, and for how long that is remembered.
-#include <check.h>
 
+#include "harness/test.h"
 #include "transports/mqtt/negotiation.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 enum { REFUSED_VERSION = 0x84, REFUSED_RETAINED = 0x9a, TOO_LARGE = 0x95, UNANSWERED = 0 };
@@ -24,7 +23,10 @@ static void take(void)
     mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
 }
 
-START_TEST(mqtt_5_is_asked_for_again_ten_minutes_later)
+FIXTURE(.set_up = set_up);
+CASE("terms");
+
+TEST(mqtt_5_is_asked_for_again_ten_minutes_later, .first = UNANSWERED, .loops = 2 - UNANSWERED)
 {
     ck_assert_ptr_nonnull(mqtt_negotiation_refused(&negotiation, _i));
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1);
@@ -34,10 +36,9 @@ START_TEST(mqtt_5_is_asked_for_again_ten_minutes_later)
     mqtt_negotiation_begin(&negotiation, 11 * minute_ns + 1);
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_5);
 }
-END_TEST
 
 // It hangs, or is about to end.
-START_TEST(one_that_has_spoken_mqtt_5_is_asked_for_it_again_when_it_is_silent)
+TEST(one_that_has_spoken_mqtt_5_is_asked_for_it_again_when_it_is_silent)
 {
     take();
     ck_assert_ptr_null(mqtt_negotiation_refused(&negotiation, UNANSWERED));
@@ -47,9 +48,8 @@ START_TEST(one_that_has_spoken_mqtt_5_is_asked_for_it_again_when_it_is_silent)
         mqtt_negotiation_refused(&negotiation, UNANSWERED)); // it may be another by now
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1);
 }
-END_TEST
 
-START_TEST(limits_that_were_found_out_are_forgotten_then)
+TEST(limits_that_were_found_out_are_forgotten_then)
 {
     struct mqtt_limits limits = {.packet_max = 4096, .retains = true};
     ck_assert(mqtt_negotiation_learn_limit(&negotiation, REFUSED_RETAINED, 0));
@@ -64,9 +64,8 @@ START_TEST(limits_that_were_found_out_are_forgotten_then)
     ck_assert(limits.retains);
     ck_assert_uint_eq(limits.packet_max, 4096);
 }
-END_TEST
 
-START_TEST(a_larger_limit_changes_no_smaller_one)
+TEST(a_larger_limit_changes_no_smaller_one)
 {
     struct mqtt_limits limits = {.packet_max = 100};
     ck_assert(mqtt_negotiation_learn_limit(&negotiation, TOO_LARGE, 1000));
@@ -74,10 +73,9 @@ START_TEST(a_larger_limit_changes_no_smaller_one)
     mqtt_negotiation_merge_limits(&negotiation, &limits);
     ck_assert_uint_eq(limits.packet_max, 100);
 }
-END_TEST
 
 // So a wrong port is told of as well.
-START_TEST(one_that_never_answers_is_told_of_after_each_round)
+TEST(one_that_never_answers_is_told_of_after_each_round)
 {
     ck_assert_ptr_nonnull(mqtt_negotiation_refused(&negotiation, UNANSWERED));
     ck_assert_ptr_null(mqtt_negotiation_refused(&negotiation, UNANSWERED));
@@ -86,10 +84,9 @@ START_TEST(one_that_never_answers_is_told_of_after_each_round)
     mqtt_negotiation_refused(&negotiation, UNANSWERED);
     ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_NONE);
 }
-END_TEST
 
 // Many may ask it at once. One that does not know MQTT 5 is asked in 3.1.1 as soon as ever.
-START_TEST(a_silent_one_gets_more_time)
+TEST(a_silent_one_gets_more_time)
 {
     static const int timeout_s[] = {3, 3, 6, 6, 12, 12, 24, 24, 24};
     for (size_t i = 0; i < sizeof timeout_s / sizeof *timeout_s; i++) {
@@ -102,9 +99,8 @@ START_TEST(a_silent_one_gets_more_time)
     mqtt_negotiation_begin(&negotiation, minute_ns);
     ck_assert_int_eq(negotiation.connect_params.timeout_s, 3);
 }
-END_TEST
 
-START_TEST(a_busy_one_is_asked_for_all_again)
+TEST(a_busy_one_is_asked_for_all_again)
 {
     char text[256];
     for (int i = 0; i < 5; i++) {
@@ -122,9 +118,8 @@ START_TEST(a_busy_one_is_asked_for_all_again)
     mqtt_negotiation_begin(&negotiation, minute_ns);
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1); // unless it is silent again
 }
-END_TEST
 
-START_TEST(only_a_shorter_keepalive_is_taken_over)
+TEST(only_a_shorter_keepalive_is_taken_over)
 {
     ck_assert(!mqtt_negotiation_shorten_keepalive(&negotiation, 0));
     ck_assert(!mqtt_negotiation_shorten_keepalive(&negotiation, 61));
@@ -132,9 +127,8 @@ START_TEST(only_a_shorter_keepalive_is_taken_over)
     ck_assert_int_eq(negotiation.connect_params.keepalive_s, 10);
     ck_assert(!mqtt_negotiation_shorten_keepalive(&negotiation, 10));
 }
-END_TEST
 
-START_TEST(the_log_hears_of_each_thing_once)
+TEST(the_log_hears_of_each_thing_once)
 {
     char text[256];
     mqtt_negotiation_refused(&negotiation, REFUSED_VERSION);
@@ -142,28 +136,4 @@ START_TEST(the_log_hears_of_each_thing_once)
     ck_assert_str_eq(text, "the broker supports MQTT 3.1.1 but not MQTT 5");
     mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
     ck_assert_str_eq(text, "");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("mqtt_terms");
-    TCase *tests = tcase_create("terms");
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_add_test(tests, limits_that_were_found_out_are_forgotten_then);
-    tcase_add_test(tests, one_that_has_spoken_mqtt_5_is_asked_for_it_again_when_it_is_silent);
-    tcase_add_test(tests, a_larger_limit_changes_no_smaller_one);
-    tcase_add_test(tests, one_that_never_answers_is_told_of_after_each_round);
-    tcase_add_test(tests, a_silent_one_gets_more_time);
-    tcase_add_test(tests, a_busy_one_is_asked_for_all_again);
-    tcase_add_test(tests, only_a_shorter_keepalive_is_taken_over);
-    tcase_add_test(tests, the_log_hears_of_each_thing_once);
-    tcase_add_loop_test(tests, mqtt_5_is_asked_for_again_ten_minutes_later, UNANSWERED, 2);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Where an item of MessagePack ends: each form, cut off at each byte, nested, lying about its size.
-#include <check.h>
 
 #include "base/format/msgpack_scan.h"
+#include "harness/test.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -49,7 +49,10 @@ static void expect_item(const uint8_t *bytes, size_t len)
 #define EXPECT_ITEM(...) expect_item(BYTES(__VA_ARGS__), sizeof BYTES(__VA_ARGS__))
 #define SCAN(depth, size, ...) scan(BYTES(__VA_ARGS__), sizeof BYTES(__VA_ARGS__), depth, size)
 
-START_TEST(finds_the_end_of_numbers)
+FIXTURE(.timeout_s = 60);
+CASE("scan");
+
+TEST(finds_the_end_of_numbers)
 {
     EXPECT_ITEM(0x00);
     EXPECT_ITEM(0x7f);
@@ -68,9 +71,8 @@ START_TEST(finds_the_end_of_numbers)
     expect_item((uint8_t[5]){0xca}, 5);
     expect_item((uint8_t[9]){0xcb}, 9);
 }
-END_TEST
 
-START_TEST(finds_the_end_of_bytes_and_text)
+TEST(finds_the_end_of_bytes_and_text)
 {
     EXPECT_ITEM(0xa0);
     expect_item((uint8_t[32]){0xbf}, 32);
@@ -89,9 +91,8 @@ START_TEST(finds_the_end_of_bytes_and_text)
         expect_item((uint8_t[18]){0xd4 + power}, 2 + ((size_t)1 << power));
     }
 }
-END_TEST
 
-START_TEST(finds_the_end_of_arrays_and_maps)
+TEST(finds_the_end_of_arrays_and_maps)
 {
     EXPECT_ITEM(0x90);
     EXPECT_ITEM(0x80);
@@ -105,9 +106,8 @@ START_TEST(finds_the_end_of_arrays_and_maps)
     expect_item((uint8_t[205]){0xdf, 0, 0, 0, 100}, 205);
     EXPECT_ITEM(0x93, 0x91, 0x91, 0x01, 0x80, 0x92, 0x90, 0x02);
 }
-END_TEST
 
-START_TEST(stops_at_a_depth)
+TEST(stops_at_a_depth)
 {
     size_t size;
     ck_assert_int_eq(SCAN(0, &size, 0x91, 1), MSGPACK_INVALID);
@@ -118,9 +118,8 @@ START_TEST(stops_at_a_depth)
     ck_assert_int_eq(SCAN(2, &size, 0x92, 0x91, 1, 0x91, 1), MSGPACK_COMPLETE);
     ck_assert_int_eq(SCAN(2, &size, 0x92, 0x91, 1, 0x91, 0x91, 1), MSGPACK_INVALID);
 }
-END_TEST
 
-START_TEST(stops_at_the_deepest_that_there_is)
+TEST(stops_at_the_deepest_that_there_is)
 {
     uint8_t nested[MSGPACK_DEPTH_MAX + 2];
     size_t size;
@@ -130,15 +129,13 @@ START_TEST(stops_at_the_deepest_that_there_is)
     nested[MSGPACK_DEPTH_MAX] = 0x91;
     ck_assert_int_eq(scan(nested, sizeof nested, MSGPACK_DEPTH_MAX, &size), MSGPACK_INVALID);
 }
-END_TEST
 
-START_TEST(refuses_the_byte_that_means_nothing)
+TEST(refuses_the_byte_that_means_nothing)
 {
     size_t size;
     ck_assert_int_eq(SCAN(DEPTH, &size, 0xc1), MSGPACK_INVALID);
     ck_assert_int_eq(SCAN(DEPTH, &size, 0x92, 1, 0xc1), MSGPACK_INVALID);
 }
-END_TEST
 
 static size_t saturated(uint64_t size)
 {
@@ -146,7 +143,7 @@ static size_t saturated(uint64_t size)
 }
 
 // Known at once, so that nobody waits for it.
-START_TEST(tells_how_much_a_header_promises)
+TEST(tells_how_much_a_header_promises)
 {
     size_t size;
     ck_assert_int_eq(SCAN(DEPTH, &size, 0xdd, 0xff, 0xff, 0xff, 0xff), MSGPACK_INCOMPLETE);
@@ -160,7 +157,6 @@ START_TEST(tells_how_much_a_header_promises)
     ck_assert_int_eq(SCAN(DEPTH, &size, 0x93, 0xda, 1), MSGPACK_INCOMPLETE);
     ck_assert_uint_eq(size, 1 + 3 + 2);
 }
-END_TEST
 
 static void draw_bytes(struct bytes *drawn)
 {
@@ -174,7 +170,7 @@ static void draw_bytes(struct bytes *drawn)
     drawn->len = state >> 32 & 127;
 }
 
-START_TEST(is_right_about_anything)
+TEST(is_right_about_anything)
 {
     int whole = 0;
     for (int i = 0; i < 10000; i++) {
@@ -195,27 +191,4 @@ START_TEST(is_right_about_anything)
         }
     }
     ck_assert_int_gt(whole, 1000);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("scan");
-    TCase *tests = tcase_create("scan");
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, finds_the_end_of_numbers);
-    tcase_add_test(tests, finds_the_end_of_bytes_and_text);
-    tcase_add_test(tests, finds_the_end_of_arrays_and_maps);
-    tcase_add_test(tests, stops_at_a_depth);
-    tcase_add_test(tests, stops_at_the_deepest_that_there_is);
-    tcase_add_test(tests, refuses_the_byte_that_means_nothing);
-    tcase_add_test(tests, tells_how_much_a_header_promises);
-    tcase_add_test(tests, is_right_about_anything);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
