@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Names: what is allowed, and the order and the hash on which all nodes must agree (P1, E1).
-#include <check.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "core/base/name.h"
+#include "harness/test.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
+
+CASE("name");
 
 // The ends of what each length can hold, and both sides of the surrogates.
 static const char *const good[] = {
@@ -25,11 +26,10 @@ static const char *const good[] = {
     "a\xc3\xa4\xe2\x82\xac\xf0\x9f\x98\x80z",
 };
 
-START_TEST(what_is_allowed_is_a_name)
+TEST(what_is_allowed_is_a_name, .loops = COUNT(good))
 {
     ck_assert(name_is_valid(name_of(good[_i])));
 }
-END_TEST
 
 static const struct {
     const char *text;
@@ -67,15 +67,14 @@ static const struct {
     {"a\xc3\xa4\xa4", false},
 };
 
-START_TEST(what_is_not_allowed_is_no_name)
+TEST(what_is_not_allowed_is_no_name, .loops = COUNT(bad))
 {
     struct name name = name_of(bad[_i].text);
     ck_assert(!name_is_valid(name));
     ck_assert_int_eq(utf8_is_valid(name.text, name.len), bad[_i].utf8);
 }
-END_TEST
 
-START_TEST(a_name_has_1_to_64_bytes)
+TEST(a_name_has_1_to_64_bytes)
 {
     char text[NAME_MAX_BYTES + 1];
     memset(text, 'x', sizeof text);
@@ -84,23 +83,20 @@ START_TEST(a_name_has_1_to_64_bytes)
     ck_assert(name_is_valid((struct name){text, NAME_MAX_BYTES}));
     ck_assert(!name_is_valid((struct name){text, NAME_MAX_BYTES + 1}));
 }
-END_TEST
 
-START_TEST(a_nul_is_a_control_character)
+TEST(a_nul_is_a_control_character)
 {
     ck_assert(!name_is_valid((struct name){"a\0b", 3}));
     ck_assert(utf8_is_valid("a\0b", 3));
 }
-END_TEST
 
 // A character that the name's length cuts in two, though its rest stands in memory.
-START_TEST(a_name_ends_where_its_length_says)
+TEST(a_name_ends_where_its_length_says)
 {
     ck_assert(name_is_valid((struct name){"a\xc3\xa4", 3}));
     ck_assert(!name_is_valid((struct name){"a\xc3\xa4", 2}));
     ck_assert(name_is_valid((struct name){"a/", 1}));
 }
-END_TEST
 
 static int sign(int number)
 {
@@ -110,7 +106,7 @@ static int sign(int number)
 // Ascending: by unsigned bytes, and what is shorter first.
 static const char *const ordered[] = {"", "A", "a", "a\x01", "a-10", "a-9", "b", "\xc3\xa4"};
 
-START_TEST(p1_names_sort_bytewise)
+TEST(p1_names_sort_bytewise, .loops = COUNT(ordered))
 {
     for (int i = 0; i < (int)COUNT(ordered); i++) {
         // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): it takes _i to be out of bounds
@@ -119,17 +115,15 @@ START_TEST(p1_names_sort_bytewise)
         ck_assert_int_eq(name_equal(a, b), _i == i);
     }
 }
-END_TEST
 
-START_TEST(a_name_is_its_bytes_wherever_they_stand)
+TEST(a_name_is_its_bytes_wherever_they_stand)
 {
     char text[] = "gw-01";
     ck_assert(name_equal((struct name){text, 4}, (struct name){"gw-02", 4}));
     ck_assert_int_eq(name_compare((struct name){text, 4}, (struct name){"gw-02", 4}), 0);
 }
-END_TEST
 
-START_TEST(no_node_is_none_and_no_other_is)
+TEST(no_node_is_none_and_no_other_is)
 {
     ck_assert(name_is_none(NAME_NONE));
     ck_assert(name_is_none(name_of("")));
@@ -138,7 +132,6 @@ START_TEST(no_node_is_none_and_no_other_is)
     ck_assert(!name_equal(NAME_NONE, name_of("a")));
     ck_assert_int_lt(name_compare(NAME_NONE, name_of("a")), 0);
 }
-END_TEST
 
 // Worked out from the definitions of the two functions, apart from this code: another hash would
 // expect another newcomer than the rest of the group.
@@ -151,29 +144,7 @@ static const struct {
     {"\xc3\xa4", UINT64_C(0xd496e8b7a31c2b2e)},
 };
 
-START_TEST(e1_all_nodes_have_the_same_hash)
+TEST(e1_all_nodes_have_the_same_hash, .loops = COUNT(hashes))
 {
     ck_assert_uint_eq(name_hash(name_of(hashes[_i].text)), hashes[_i].hash);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("name");
-    TCase *tests = tcase_create("name");
-    tcase_add_loop_test(tests, what_is_allowed_is_a_name, 0, COUNT(good));
-    tcase_add_loop_test(tests, what_is_not_allowed_is_no_name, 0, COUNT(bad));
-    tcase_add_test(tests, a_name_has_1_to_64_bytes);
-    tcase_add_test(tests, a_nul_is_a_control_character);
-    tcase_add_test(tests, a_name_ends_where_its_length_says);
-    tcase_add_loop_test(tests, p1_names_sort_bytewise, 0, COUNT(ordered));
-    tcase_add_test(tests, a_name_is_its_bytes_wherever_they_stand);
-    tcase_add_test(tests, no_node_is_none_and_no_other_is);
-    tcase_add_loop_test(tests, e1_all_nodes_have_the_same_hash, 0, COUNT(hashes));
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The table of known nodes by itself: finding by name, the order of E1, and who is the next to be
 // forgotten (H4). Ages are written as letters, the one unseen for longest first.
-#include <check.h>
 
 #include "core/base/nodes.h"
+#include "harness/test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -88,30 +88,30 @@ static void fill(void)
 
 // --- Names and ids -----------------------------------------------------------------------------
 
-START_TEST(an_empty_table_knows_nobody)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("Names and ids");
+
+TEST(an_empty_table_knows_nobody)
 {
     ck_assert_uint_eq(find("a"), NODE_UNKNOWN);
     ck_ages("");
 }
-END_TEST
 
-START_TEST(the_first_has_the_id_0_which_is_this_node)
+TEST(the_first_has_the_id_0_which_is_this_node)
 {
     ck_assert_uint_eq(add("m"), 0);
     ck_assert_uint_eq(add("a"), 1);
 }
-END_TEST
 
-START_TEST(a_name_is_found_and_no_other)
+TEST(a_name_is_found_and_no_other)
 {
     node_id id = add("host.example");
     ck_assert_uint_eq(find("host.example"), id);
     ck_assert_uint_eq(find("host.exampl"), NODE_UNKNOWN);
     ck_assert_uint_eq(find("host.example2"), NODE_UNKNOWN);
 }
-END_TEST
 
-START_TEST(a_name_is_kept_by_the_table)
+TEST(a_name_is_kept_by_the_table)
 {
     char text[] = "abc";
     node_id id = nodes_add(&nodes, (struct name){text, 2}, 0);
@@ -119,9 +119,8 @@ START_TEST(a_name_is_kept_by_the_table)
     ck_assert(name_equal(nodes_name(&nodes, id), name_of("ab")));
     ck_assert_str_eq(nodes_name(&nodes, id).text, "ab");
 }
-END_TEST
 
-START_TEST(the_longest_name_ends_in_nul)
+TEST(the_longest_name_ends_in_nul)
 {
     char text[NAME_MAX_BYTES + 1];
     memset(text, 'a', NAME_MAX_BYTES);
@@ -130,9 +129,8 @@ START_TEST(the_longest_name_ends_in_nul)
     ck_assert_str_eq(nodes_name(&nodes, id).text, text);
     ck_assert_uint_eq(find(text), id);
 }
-END_TEST
 
-START_TEST(a_full_table_finds_everybody_by_name)
+TEST(a_full_table_finds_everybody_by_name)
 {
     node_id ids[CAPACITY];
     for (int i = 0; i < CAPACITY; i++) {
@@ -143,9 +141,8 @@ START_TEST(a_full_table_finds_everybody_by_name)
     }
     ck_assert_uint_eq(find(numbered(CAPACITY)), NODE_UNKNOWN);
 }
-END_TEST
 
-START_TEST(nothing_is_known_of_a_new_node)
+TEST(nothing_is_known_of_a_new_node)
 {
     const struct node *node = nodes_get(&nodes, nodes_add(&nodes, name_of("a"), 77));
     ck_assert_int_eq(node->seen_ns, 77);
@@ -153,9 +150,10 @@ START_TEST(nothing_is_known_of_a_new_node)
     ck_assert_int_eq(node->ready, READY_UNKNOWN);
     ck_assert(!node->is_actord && !node->heard && node->missed == 0);
 }
-END_TEST
 
 // --- E1: the order of (hash, name) -------------------------------------------------------------
+
+CASE("E1: the order of (hash, name)");
 
 static void ck_sorted(void)
 {
@@ -170,15 +168,14 @@ static void ck_sorted(void)
     }
 }
 
-START_TEST(e1_nodes_are_sorted_by_hash)
+TEST(e1_nodes_are_sorted_by_hash)
 {
     fill();
     ck_assert_uint_eq(nodes.count, CAPACITY);
     ck_sorted();
 }
-END_TEST
 
-START_TEST(e1_nodes_stay_sorted_when_some_are_forgotten)
+TEST(e1_nodes_stay_sorted_when_some_are_forgotten)
 {
     fill();
     for (int i = 0; i < CAPACITY; i += 3) {
@@ -190,9 +187,8 @@ START_TEST(e1_nodes_stay_sorted_when_some_are_forgotten)
         ck_assert((find(numbered(i)) == NODE_UNKNOWN) == (i % 3 == 0));
     }
 }
-END_TEST
 
-START_TEST(e1_of_equal_hashes_the_name_decides)
+TEST(e1_of_equal_hashes_the_name_decides)
 {
     // As if the names had one hash: sorted in by hand, since nobody knows two such names.
     add_letters("bd");
@@ -203,31 +199,30 @@ START_TEST(e1_of_equal_hashes_the_name_decides)
     ck_assert_uint_eq(nodes_sorted_position(&nodes, b), 0);
     ck_assert_uint_eq(nodes_sorted_position(&nodes, d), 1);
 }
-END_TEST
 
 // --- H4: who is the next to be forgotten -------------------------------------------------------
 
-START_TEST(h4_the_one_added_first_is_unseen_for_longest)
+CASE("H4: who is the next to be forgotten");
+
+TEST(h4_the_one_added_first_is_unseen_for_longest)
 {
     add_letters("abc");
     ck_ages("abc");
 }
-END_TEST
 
 static const struct {
     char seen;
     const char *ages;
 } seen[] = {{'a', "bcda"}, {'b', "acdb"}, {'c', "abdc"}, {'d', "abcd"}};
 
-START_TEST(h4_one_that_is_seen_is_the_last_to_be_forgotten)
+TEST(h4_one_that_is_seen_is_the_last_to_be_forgotten, .loops = COUNT(seen))
 {
     add_letters("abcd");
     see(seen[_i].seen);
     ck_ages(seen[_i].ages);
 }
-END_TEST
 
-START_TEST(h4_when_a_node_was_seen_is_kept)
+TEST(h4_when_a_node_was_seen_is_kept)
 {
     add_letters("ab");
     nodes_touch(&nodes, find("a"), 5);
@@ -236,14 +231,13 @@ START_TEST(h4_when_a_node_was_seen_is_kept)
     ck_assert_int_eq(nodes_get(&nodes, find("a"))->seen_ns, 7);
     ck_assert_int_eq(nodes_get(&nodes, find("b"))->seen_ns, 0);
 }
-END_TEST
 
 static const struct {
     char removed;
     const char *ages;
 } removed[] = {{'a', "bcd"}, {'b', "acd"}, {'d', "abc"}};
 
-START_TEST(h4_the_queue_closes_behind_one_that_is_forgotten)
+TEST(h4_the_queue_closes_behind_one_that_is_forgotten, .loops = COUNT(removed))
 {
     add_letters("abcd");
     forget_letter(removed[_i].removed);
@@ -255,9 +249,8 @@ START_TEST(h4_the_queue_closes_behind_one_that_is_forgotten)
     snprintf(ages, sizeof ages, "%se%c", removed[_i].ages + 1, removed[_i].ages[0]);
     ck_ages(ages);
 }
-END_TEST
 
-START_TEST(h4_the_last_one_can_be_forgotten)
+TEST(h4_the_last_one_can_be_forgotten)
 {
     add_letters("a");
     forget_letter('a');
@@ -265,9 +258,8 @@ START_TEST(h4_the_last_one_can_be_forgotten)
     add_letters("bc");
     ck_ages("bc");
 }
-END_TEST
 
-START_TEST(h4_the_places_of_the_forgotten_are_used_again)
+TEST(h4_the_places_of_the_forgotten_are_used_again)
 {
     fill();
     for (int i = 0; i < 5 * CAPACITY; i++) {
@@ -282,9 +274,8 @@ START_TEST(h4_the_places_of_the_forgotten_are_used_again)
     ck_assert_uint_eq(nodes.used, CAPACITY);
     ck_sorted();
 }
-END_TEST
 
-START_TEST(h4_whoever_takes_a_place_inherits_nothing)
+TEST(h4_whoever_takes_a_place_inherits_nothing)
 {
     node_id id = add("a");
     *nodes_get(&nodes, id) = (struct node){
@@ -309,60 +300,4 @@ START_TEST(h4_whoever_takes_a_place_inherits_nothing)
     ck_assert(node->ready == READY_UNKNOWN && node->missed == 0 && !node->is_actord &&
               !node->heard);
     ck_assert_str_eq(node->text, "b");
-}
-END_TEST
-
-// --- The suite --------------------------------------------------------------------------------
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_names_and_ids(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "Names and ids");
-    tcase_add_test(tcase, an_empty_table_knows_nobody);
-    tcase_add_test(tcase, the_first_has_the_id_0_which_is_this_node);
-    tcase_add_test(tcase, a_name_is_found_and_no_other);
-    tcase_add_test(tcase, a_name_is_kept_by_the_table);
-    tcase_add_test(tcase, the_longest_name_ends_in_nul);
-    tcase_add_test(tcase, a_full_table_finds_everybody_by_name);
-    tcase_add_test(tcase, nothing_is_known_of_a_new_node);
-}
-
-static void add_e1(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "E1: the order of (hash, name)");
-    tcase_add_test(tcase, e1_nodes_are_sorted_by_hash);
-    tcase_add_test(tcase, e1_nodes_stay_sorted_when_some_are_forgotten);
-    tcase_add_test(tcase, e1_of_equal_hashes_the_name_decides);
-}
-
-static void add_j6(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "H4: who is the next to be forgotten");
-    tcase_add_test(tcase, h4_the_one_added_first_is_unseen_for_longest);
-    tcase_add_loop_test(tcase, h4_one_that_is_seen_is_the_last_to_be_forgotten, 0, COUNT(seen));
-    tcase_add_test(tcase, h4_when_a_node_was_seen_is_kept);
-    tcase_add_loop_test(tcase, h4_the_queue_closes_behind_one_that_is_forgotten, 0, COUNT(removed));
-    tcase_add_test(tcase, h4_the_last_one_can_be_forgotten);
-    tcase_add_test(tcase, h4_the_places_of_the_forgotten_are_used_again);
-    tcase_add_test(tcase, h4_whoever_takes_a_place_inherits_nothing);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("nodes");
-    add_names_and_ids(suite);
-    add_e1(suite);
-    add_j6(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Objects of each kind: what every operation comes to, also where it cannot be done.
-#include <check.h>
 
+#include "harness/test.h"
 #include "objects_host.h"
 
 #include <stdio.h>
@@ -25,7 +25,10 @@ static void tear_down(void)
 
 // --- Each kind ---------------------------------------------------------------------------------
 
-START_TEST(a_counter_counts)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 30);
+CASE("objects");
+
+TEST(a_counter_counts)
 {
     host_run(&host, (const struct host_step[]){
                         {"counter/a", "get", "[]", "done 0"},
@@ -42,9 +45,8 @@ START_TEST(a_counter_counts)
                         {0},
                     });
 }
-END_TEST
 
-START_TEST(a_list_keeps_its_order)
+TEST(a_list_keeps_its_order)
 {
     host_run(&host,
              (const struct host_step[]){
@@ -78,9 +80,8 @@ START_TEST(a_list_keeps_its_order)
                  {0},
              });
 }
-END_TEST
 
-START_TEST(a_list_is_sorted)
+TEST(a_list_is_sorted)
 {
     host_run(&host,
              (const struct host_step[]){
@@ -98,9 +99,8 @@ START_TEST(a_list_is_sorted)
                  {0},
              });
 }
-END_TEST
 
-START_TEST(a_dict_keeps_values_under_keys)
+TEST(a_dict_keeps_values_under_keys)
 {
     host_run(&host,
              (const struct host_step[]){
@@ -131,10 +131,9 @@ START_TEST(a_dict_keeps_values_under_keys)
                  {0},
              });
 }
-END_TEST
 
 // Thousands of keys come and go; what is there stands in the order in which it was added.
-START_TEST(a_dict_finds_its_keys)
+TEST(a_dict_finds_its_keys)
 {
     enum { KEYS = 3000 };
     char arguments[40], expected[20];
@@ -157,9 +156,8 @@ START_TEST(a_dict_finds_its_keys)
     snprintf(expected, sizeof expected, "done %d", count);
     ck_assert_str_eq(host_peek(&host, "dict/a", "size", "[]"), expected);
 }
-END_TEST
 
-START_TEST(a_set_has_each_value_once)
+TEST(a_set_has_each_value_once)
 {
     host_run(&host, (const struct host_step[]){
                         {"set/a", "add", "[1, 2, 1]", "done 2"},
@@ -179,9 +177,8 @@ START_TEST(a_set_has_each_value_once)
                         {0},
                     });
 }
-END_TEST
 
-START_TEST(a_queue_gives_the_first_value)
+TEST(a_queue_gives_the_first_value)
 {
     host_run(&host, (const struct host_step[]){
                         {"queue/a", "take", "[]", "none"},
@@ -201,9 +198,8 @@ START_TEST(a_queue_gives_the_first_value)
                         {0},
                     });
 }
-END_TEST
 
-START_TEST(a_pqueue_gives_the_lowest_number)
+TEST(a_pqueue_gives_the_lowest_number)
 {
     host_run(&host, (const struct host_step[]){
                         {"pqueue/a", "put", "[5, \"b\"]", "done"},
@@ -220,9 +216,8 @@ START_TEST(a_pqueue_gives_the_lowest_number)
                         {0},
                     });
 }
-END_TEST
 
-START_TEST(a_lock_has_one_holder)
+TEST(a_lock_has_one_holder)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     host_run(&host, (const struct host_step[]){
@@ -245,11 +240,10 @@ START_TEST(a_lock_has_one_holder)
     host.session = first;
     ck_assert_str_eq(host_call(&host, "lock/a", "take", "[]"), "done");
 }
-END_TEST
 
 // --- What PySyncObj's objects do, by the names of here -----------------------------------------
 
-START_TEST(as_replcounter)
+TEST(as_replcounter)
 {
     host_run(&host, (const struct host_step[]){
                         {"counter/1", "set", "[42]", "done 42"}, // set(42)
@@ -260,9 +254,8 @@ START_TEST(as_replcounter)
                         {0},
                     });
 }
-END_TEST
 
-START_TEST(as_repllist)
+TEST(as_repllist)
 {
     host_run(&host, (const struct host_step[]){
                         {"list/a", "put-all", "[[3, 1]]", "done 2"},  // reset([3, 1])
@@ -281,9 +274,8 @@ START_TEST(as_repllist)
                         {0},
                     });
 }
-END_TEST
 
-START_TEST(as_repldict)
+TEST(as_repldict)
 {
     host_run(&host, (const struct host_step[]){
                         {"dict/a", "put-all", "[{}]", "done"},                  // reset({})
@@ -300,9 +292,8 @@ START_TEST(as_repldict)
                         {0},
                     });
 }
-END_TEST
 
-START_TEST(as_replset)
+TEST(as_replset)
 {
     host_run(&host, (const struct host_step[]){
                         {"set/a", "put-all", "[[1]]", "done 1"}, // reset({1})
@@ -316,9 +307,8 @@ START_TEST(as_replset)
                         {0},
                     });
 }
-END_TEST
 
-START_TEST(as_replqueue)
+TEST(as_replqueue)
 {
     host_run(&host, (const struct host_step[]){
                         {"queue/a", "limit", "[2]", "done"}, // ReplQueue(maxsize=2)
@@ -332,9 +322,8 @@ START_TEST(as_replqueue)
                         {0},
                     });
 }
-END_TEST
 
-START_TEST(as_replpriorityqueue)
+TEST(as_replpriorityqueue)
 {
     host_run(&host, (const struct host_step[]){
                         {"pqueue/a", "put", "[3, \"c\"]", "done"}, // put((3, "c"))
@@ -345,9 +334,8 @@ START_TEST(as_replpriorityqueue)
                         {0},
                     });
 }
-END_TEST
 
-START_TEST(as_repllockmanager)
+TEST(as_repllockmanager)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     ck_assert_str_eq(host_call(&host, "lock/testLockName", "take", "[{\"ttl\": 75}]"), "done");
@@ -358,11 +346,10 @@ START_TEST(as_repllockmanager)
     host.session = second;
     ck_assert_str_eq(host_call(&host, "lock/testLockName", "release", "[]"), "done");
 }
-END_TEST
 
 // --- What cannot be done -----------------------------------------------------------------------
 
-START_TEST(wrong_calls_are_results)
+TEST(wrong_calls_are_results)
 {
     host_run(&host, (const struct host_step[]){
                         {"counter/a", "add", "[]", "bad"},
@@ -397,11 +384,10 @@ START_TEST(wrong_calls_are_results)
     ck_assert_str_eq(host_peek(&host, "counter/a", "get", "[]"), "done 0");
     ck_assert_uint_eq(objects_bytes(host.objects), 0);
 }
-END_TEST
 
 // --- Limits ------------------------------------------------------------------------------------
 
-START_TEST(an_answer_has_its_limit)
+TEST(an_answer_has_its_limit)
 {
     static char text[30000], call[61000];
     memset(text, 'x', sizeof text - 1);
@@ -416,10 +402,9 @@ START_TEST(an_answer_has_its_limit)
     ck_assert_str_eq(host_call(&host, "dict/a", "set-many", call), "done");
     ck_assert_str_eq(host_call(&host, "dict/a", "all", "[]"), "full 2");
 }
-END_TEST
 
 // Each kind, until all is full; then what is taken out makes room.
-START_TEST(memory_has_its_limit)
+TEST(memory_has_its_limit)
 {
     static const struct host_step fills[] = {
         {"list/a", "push", "[\"0123456789abcdef\"]", "pop"},
@@ -450,9 +435,8 @@ START_TEST(memory_has_its_limit)
             0);
     }
 }
-END_TEST
 
-START_TEST(there_are_so_many_objects)
+TEST(there_are_so_many_objects)
 {
     char name[20];
     for (int i = 0; i < OBJECTS_MAX; i++) {
@@ -479,11 +463,10 @@ START_TEST(there_are_so_many_objects)
                      "done 0"); // as if it had never been
     ck_assert_str_eq(host_call(&host, "counter/a", "add", "[1]"), "done 1");
 }
-END_TEST
 
 // --- Changes, and costs ------------------------------------------------------------------------
 
-START_TEST(changes_are_told)
+TEST(changes_are_told)
 {
     host_call(&host, "counter/a", "get", "[]");
     host_call(&host, "counter/a", "add", "[1]");
@@ -493,10 +476,9 @@ START_TEST(changes_are_told)
     host_call(&host, "dict/a", "clear", "[]");
     ck_assert_str_eq(host_told(&host), "counter/a; dict/a k; dict/a; ");
 }
-END_TEST
 
 // Where nothing grows: the same counter, list, dict and queue, again and again.
-START_TEST(calls_allocate_nothing)
+TEST(calls_allocate_nothing)
 {
     static const char *const calls[][3] = {
         {"counter/a", "add", "[1]"},       {"dict/a", "set", "[\"key\", 7]"},
@@ -522,11 +504,10 @@ START_TEST(calls_allocate_nothing)
     // Gaps of the set are closed now and then.
     ck_assert_uint_le(host.allocations - before, 100);
 }
-END_TEST
 
 // --- The table ---------------------------------------------------------------------------------
 
-START_TEST(the_table_tells_how_to_call)
+TEST(the_table_tells_how_to_call)
 {
     char text[200];
     const struct objects_operation *row;
@@ -543,10 +524,9 @@ START_TEST(the_table_tells_how_to_call)
     }
     ck_assert_uint_gt(count, 50);
 }
-END_TEST
 
 // doc/optional/objects.md has each row as it is here, and lists the read-only operations.
-START_TEST(the_document_has_the_table)
+TEST(the_document_has_the_table)
 {
     static char document[64 * 1024];
     const char *source = getenv("srcdir");
@@ -570,43 +550,4 @@ START_TEST(the_document_has_the_table)
         ck_assert_msg((strstr(read_only, line) != NULL) == row->reads,
                       "%s is wrong about whether %s is read-only", path, line);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("objects");
-    TCase *tcase = tcase_create("objects");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 30);
-    tcase_add_test(tcase, a_counter_counts);
-    tcase_add_test(tcase, a_list_keeps_its_order);
-    tcase_add_test(tcase, a_list_is_sorted);
-    tcase_add_test(tcase, a_dict_keeps_values_under_keys);
-    tcase_add_test(tcase, a_dict_finds_its_keys);
-    tcase_add_test(tcase, a_set_has_each_value_once);
-    tcase_add_test(tcase, a_queue_gives_the_first_value);
-    tcase_add_test(tcase, a_pqueue_gives_the_lowest_number);
-    tcase_add_test(tcase, a_lock_has_one_holder);
-    tcase_add_test(tcase, as_replcounter);
-    tcase_add_test(tcase, as_repllist);
-    tcase_add_test(tcase, as_repldict);
-    tcase_add_test(tcase, as_replset);
-    tcase_add_test(tcase, as_replqueue);
-    tcase_add_test(tcase, as_replpriorityqueue);
-    tcase_add_test(tcase, as_repllockmanager);
-    tcase_add_test(tcase, wrong_calls_are_results);
-    tcase_add_test(tcase, an_answer_has_its_limit);
-    tcase_add_test(tcase, memory_has_its_limit);
-    tcase_add_test(tcase, there_are_so_many_objects);
-    tcase_add_test(tcase, changes_are_told);
-    tcase_add_test(tcase, calls_allocate_nothing);
-    tcase_add_test(tcase, the_table_tells_how_to_call);
-    tcase_add_test(tcase, the_document_has_the_table);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

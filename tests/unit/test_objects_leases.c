@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Leases: what ends by itself, and when the leader proposes it. Times are seconds after the leader
 // has begun.
-#include <check.h>
 
+#include "harness/test.h"
 #include "objects_host.h"
 
 #include <stdio.h>
@@ -52,7 +52,10 @@ static int expire(double seconds)
     return count;
 }
 
-START_TEST(a_lock_ends_after_the_last_sign)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("objects_leases");
+
+TEST(a_lock_ends_after_the_last_sign)
 {
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
     ck_assert_double_eq(due(), 5);
@@ -65,10 +68,9 @@ START_TEST(a_lock_ends_after_the_last_sign)
     ck_assert_str_eq(host_peek(&host, "lock/a", "held", "[]"), "none");
     ck_assert_double_eq(due(), 603); // the session's own
 }
-END_TEST
 
 // A process that was killed while it waited for a job must not get one.
-START_TEST(a_silent_session_stands_in_no_line)
+TEST(a_silent_session_stands_in_no_line)
 {
     uint64_t dead = host.session, living = host_open(&host, "gw-02");
     host.session = dead;
@@ -83,10 +85,9 @@ START_TEST(a_silent_session_stands_in_no_line)
     ck_assert_str_eq(host_call(&host, "queue/q", "put", "[7]"), "done");
     ck_assert_str_eq(host_call(&host, "queue/q", "take", "[]"), "done 7");
 }
-END_TEST
 
 // What was asked after the end was proposed stays, with all of its time.
-START_TEST(a_line_that_was_joined_meanwhile_is_kept)
+TEST(a_line_that_was_joined_meanwhile_is_kept)
 {
     uint8_t bytes[600];
     host_call(&host, "queue/q", "take", "[{\"wait\": true}]");
@@ -101,10 +102,9 @@ START_TEST(a_line_that_was_joined_meanwhile_is_kept)
     host_call(&host, "queue/r", "put", "[7]");
     ck_assert_str_eq(host_told(&host), "1#2 done 7; queue/r; ");
 }
-END_TEST
 
 // Whoever is next has all of its time from then on.
-START_TEST(a_lock_that_ends_goes_to_the_next)
+TEST(a_lock_that_ends_goes_to_the_next)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
@@ -118,11 +118,10 @@ START_TEST(a_lock_that_ends_goes_to_the_next)
     ck_assert(objects_keepalive(host.objects, second, at(7)));
     ck_assert_double_eq(due(), 10);
 }
-END_TEST
 
 // Between the proposal and its entry a sign must not be confirmed: its session would believe that
 // it still holds the lock while the next one gets it.
-START_TEST(no_sign_is_confirmed_while_a_lease_ends)
+TEST(no_sign_is_confirmed_while_a_lease_ends)
 {
     uint8_t bytes[600];
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
@@ -135,9 +134,8 @@ START_TEST(no_sign_is_confirmed_while_a_lease_ends)
     ck_assert(objects_keepalive(host.objects, host.session, at(6.1)));
     ck_assert_str_eq(host_peek(&host, "lock/a", "held", "[]"), "none");
 }
-END_TEST
 
-START_TEST(what_was_renewed_does_not_end)
+TEST(what_was_renewed_does_not_end)
 {
     uint8_t lock[600], entry[600];
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
@@ -155,9 +153,8 @@ START_TEST(what_was_renewed_does_not_end)
     ck_assert_str_eq(host_peek(&host, "dict/a", "get", "[\"k\"]"), "done 2");
     ck_assert(objects_keepalive(host.objects, host.session, at(5.1)));
 }
-END_TEST
 
-START_TEST(an_entry_ends_as_was_said)
+TEST(an_entry_ends_as_was_said)
 {
     host_call(&host, "dict/a", "set", "[\"time\", 1, {\"ttl\": 5}]");
     host_call(&host, "dict/a", "set", "[\"both\", 1, {\"ttl\": 5.5, \"session\": true}]");
@@ -176,10 +173,9 @@ START_TEST(an_entry_ends_as_was_said)
     ck_assert_str_eq(host_peek(&host, "dict/a", "keys", "[]"), "done [\"for ever\"]");
     ck_assert(!objects_keepalive(host.objects, 1, at(605)));
 }
-END_TEST
 
 // The dict closes its gaps, and moves what is left.
-START_TEST(entries_that_have_moved_end)
+TEST(entries_that_have_moved_end)
 {
     char arguments[60], expected[40];
     for (int i = 0; i < 100; i++) {
@@ -201,10 +197,9 @@ START_TEST(entries_that_have_moved_end)
     }
     ck_assert_str_eq(host_peek(&host, "dict/a", "size", "[]"), "done 0");
 }
-END_TEST
 
 // A new leader knows of no sign before its time.
-START_TEST(a_new_leader_begins_anew)
+TEST(a_new_leader_begins_anew)
 {
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
     host_call(&host, "lock/b", "take", "[{\"ttl\": 3}]");
@@ -216,11 +211,10 @@ START_TEST(a_new_leader_begins_anew)
     ck_assert_double_eq(due(), 203);
     ck_assert_int_eq(expire(205), 2);
 }
-END_TEST
 
 // The end of a lease was proposed, and may still be committed, unless somebody else has led
 // meanwhile.
-START_TEST(an_end_that_was_proposed_may_still_come)
+TEST(an_end_that_was_proposed_may_still_come)
 {
     uint8_t bytes[600];
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
@@ -234,10 +228,9 @@ START_TEST(an_end_that_was_proposed_may_still_come)
     ck_assert(objects_keepalive(host.objects, host.session, at(5.8)));
     ck_assert_double_eq(due(), 10.8);
 }
-END_TEST
 
 // Many, that end in the order of their times whatever was moved.
-START_TEST(leases_end_in_order)
+TEST(leases_end_in_order)
 {
     enum { SESSIONS = 50 };
     char arguments[30];
@@ -263,10 +256,9 @@ START_TEST(leases_end_in_order)
         }
     }
 }
-END_TEST
 
 // A member that has loaded a snapshot, and begins to lead, knows all leases.
-START_TEST(leases_are_loaded)
+TEST(leases_are_loaded)
 {
     size_t len;
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
@@ -281,30 +273,4 @@ START_TEST(leases_are_loaded)
     ck_assert_int_eq(objects_due_ns(other), at(5));
     objects_free(other);
     free(saved);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("objects_leases");
-    TCase *tcase = tcase_create("objects_leases");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_lock_ends_after_the_last_sign);
-    tcase_add_test(tcase, a_silent_session_stands_in_no_line);
-    tcase_add_test(tcase, a_line_that_was_joined_meanwhile_is_kept);
-    tcase_add_test(tcase, a_lock_that_ends_goes_to_the_next);
-    tcase_add_test(tcase, no_sign_is_confirmed_while_a_lease_ends);
-    tcase_add_test(tcase, what_was_renewed_does_not_end);
-    tcase_add_test(tcase, an_entry_ends_as_was_said);
-    tcase_add_test(tcase, entries_that_have_moved_end);
-    tcase_add_test(tcase, a_new_leader_begins_anew);
-    tcase_add_test(tcase, an_end_that_was_proposed_may_still_come);
-    tcase_add_test(tcase, leases_end_in_order);
-    tcase_add_test(tcase, leases_are_loaded);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The memory limit that the log sets: it overrides each member's own, travels in snapshots, and
 // admits locks and overwrites. Before it, the rules of release 0.2.0 hold.
-#include <check.h>
 
+#include "harness/test.h"
 #include "objects_host.h"
 
 #include <stdlib.h>
@@ -38,6 +38,9 @@ static void tear_down(void)
     host_end(&host);
 }
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 30);
+CASE("objects_limit");
+
 static const struct host_step overwrites[] = {
     {"dict/d", "set", "[\"a\", \"uno\"]", "done"},
     {"dict/d", "set-if", "[\"a\", \"uno\", \"ein\"]", "done"},
@@ -51,7 +54,7 @@ static const struct host_step overwrites[] = {
     {0},
 };
 
-START_TEST(a_log_without_a_limit_gives_the_results_of_0_2_0)
+TEST(a_log_without_a_limit_gives_the_results_of_0_2_0)
 {
     for (const struct host_step *step = overwrites; step->object != NULL; step++) {
         bool is_refused_earlier = strcmp(step->operation, "set-if") == 0;
@@ -61,19 +64,17 @@ START_TEST(a_log_without_a_limit_gives_the_results_of_0_2_0)
     }
     ck_assert_uint_eq(objects_limit(host.objects), 0);
 }
-END_TEST
 
 // The second run has a limit below the memory in use.
-START_TEST(locks_and_overwrites_work_at_the_limit)
+TEST(locks_and_overwrites_work_at_the_limit, .loops = 2)
 {
     set_limit(_i == 0 ? 20000 : 1);
     host_run(&host, overwrites);
     host_open(&host, "gw-02");
     ck_assert_str_eq(host_call(&host, "lock/held", "take", "[]"), "held \"gw-01\"");
 }
-END_TEST
 
-START_TEST(nothing_grows_at_the_limit)
+TEST(nothing_grows_at_the_limit)
 {
     set_limit(1);
     host_run(&host, (const struct host_step[]){
@@ -90,9 +91,8 @@ START_TEST(nothing_grows_at_the_limit)
                         {0},
                     });
 }
-END_TEST
 
-START_TEST(the_limit_is_raised_by_the_log_and_kept_by_a_snapshot)
+TEST(the_limit_is_raised_by_the_log_and_kept_by_a_snapshot)
 {
     size_t len;
     set_limit(40000);
@@ -109,23 +109,4 @@ START_TEST(the_limit_is_raised_by_the_log_and_kept_by_a_snapshot)
     ck_assert_uint_eq(objects_limit(other), 0);
     objects_free(other);
     free(saved);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("objects_limit");
-    TCase *tcase = tcase_create("objects_limit");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 30);
-    tcase_add_test(tcase, a_log_without_a_limit_gives_the_results_of_0_2_0);
-    tcase_add_loop_test(tcase, locks_and_overwrites_work_at_the_limit, 0, 2);
-    tcase_add_test(tcase, nothing_grows_at_the_limit);
-    tcase_add_test(tcase, the_limit_is_raised_by_the_log_and_kept_by_a_snapshot);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

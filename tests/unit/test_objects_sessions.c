@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Sessions: each call is carried out once, whatever is sent again; those that wait are answered in
 // order; and with a session ends what was its own.
-#include <check.h>
 
+#include "harness/test.h"
 #include "objects_host.h"
 
 #include <stdio.h>
@@ -45,7 +45,10 @@ static void end_session(uint64_t session)
 
 // --- Once --------------------------------------------------------------------------------------
 
-START_TEST(a_call_is_carried_out_once)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 30);
+CASE("objects_sessions");
+
+TEST(a_call_is_carried_out_once)
 {
     host.confirmed = 0;
     ck_assert_str_eq(send(1, "counter/a", "add", "[5]"), "counter/a; 1#1 done 5; ");
@@ -54,19 +57,17 @@ START_TEST(a_call_is_carried_out_once)
     ck_assert_str_eq(send(1, "counter/a", "add", "[5]"), ""); // the caller has that answer
     ck_assert_str_eq(host_peek(&host, "counter/a", "get", "[]"), "done 10");
 }
-END_TEST
 
-START_TEST(a_call_after_a_gap_changes_nothing)
+TEST(a_call_after_a_gap_changes_nothing)
 {
     ck_assert_str_eq(send(2, "counter/a", "add", "[5]"), "1#2 order; ");
     ck_assert_str_eq(send(1, "counter/a", "add", "[1]"), "counter/a; 1#1 done 1; ");
     ck_assert_str_eq(send(3, "counter/a", "add", "[5]"), "1#3 order; ");
     ck_assert_str_eq(send(2, "counter/a", "add", "[5]"), "counter/a; 1#2 done 6; ");
 }
-END_TEST
 
 // A read that is sent again reads what is there now; its answer was not kept.
-START_TEST(a_read_is_read_again)
+TEST(a_read_is_read_again)
 {
     uint8_t bytes[100];
     host_call(&host, "counter/a", "add", "[1]");
@@ -77,10 +78,9 @@ START_TEST(a_read_is_read_again)
     host_apply(&host, bytes, len);
     ck_assert_str_eq(host_told(&host), "1#2 done 2; ");
 }
-END_TEST
 
 // Thousands are under way, and a new leader gets all again, in order.
-START_TEST(calls_are_sent_again_in_order)
+TEST(calls_are_sent_again_in_order)
 {
     enum { CALLS = 1000, FIRST = 400 };
     char expected[60];
@@ -95,9 +95,8 @@ START_TEST(calls_are_sent_again_in_order)
         ck_assert_str_eq(send((uint64_t)i, "counter/a", "add", "[1]"), expected);
     }
 }
-END_TEST
 
-START_TEST(answers_are_kept_within_limits)
+TEST(answers_are_kept_within_limits)
 {
     host_call(&host, "counter/a", "add", "[1]");
     host.confirmed = 1;
@@ -109,9 +108,8 @@ START_TEST(answers_are_kept_within_limits)
     ck_assert_str_eq(send(OBJECTS_CALLS_MAX + 2, "counter/a", "add", "[1]"),
                      "counter/a; 1#16386 done 16386; ");
 }
-END_TEST
 
-START_TEST(answers_take_bytes_within_limits)
+TEST(answers_take_bytes_within_limits)
 {
     enum { LEN = 60000 };
     static char text[LEN + 1], call[LEN + 10];
@@ -130,11 +128,10 @@ START_TEST(answers_take_bytes_within_limits)
     ck_assert_ptr_nonnull(strstr(send(number, "counter/a", "add", "[1]"), "done 1"));
     ck_assert_uint_lt(objects_bytes(host.objects), before + 1000);
 }
-END_TEST
 
 // --- Waiting -----------------------------------------------------------------------------------
 
-START_TEST(who_waits_first_is_served_first)
+TEST(who_waits_first_is_served_first)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     ck_assert_str_eq(host_call(&host, "queue/a", "take", "[{\"wait\": true}]"), "waiting");
@@ -150,10 +147,9 @@ START_TEST(who_waits_first_is_served_first)
     ck_assert_str_eq(host_call(&host, "pqueue/a", "put", "[1, 7]"), "done");
     ck_assert_str_eq(host_told(&host), "2#2 done 7; pqueue/a; ");
 }
-END_TEST
 
 // The answer of a call that has waited longer than later calls took is kept until it was heard.
-START_TEST(a_late_answer_is_kept)
+TEST(a_late_answer_is_kept)
 {
     static const char wait[] = "[{\"wait\": true}]";
     host_call(&host, "queue/a", "take", wait);
@@ -170,9 +166,8 @@ START_TEST(a_late_answer_is_kept)
     ck_assert_str_eq(send(1, "queue/a", "take", wait), "");
     ck_assert_str_eq(send(2, "queue/a", "take", wait), "1#2 done 6; ");
 }
-END_TEST
 
-START_TEST(a_wait_is_withdrawn)
+TEST(a_wait_is_withdrawn)
 {
     host_call(&host, "queue/a", "take", "[{\"wait\": true}]");
     host_call(&host, "queue/a", "take", "[{\"wait\": true}]");
@@ -183,9 +178,8 @@ START_TEST(a_wait_is_withdrawn)
     ck_assert_str_eq(host_told(&host), "1#2 done 5; queue/a; ");
     ck_assert_str_eq(host_call(&host, "queue/a", "withdraw", "[2]"), "none");
 }
-END_TEST
 
-START_TEST(so_many_calls_may_wait)
+TEST(so_many_calls_may_wait)
 {
     for (int i = 0; i < OBJECTS_WAITING_MAX; i++) {
         ck_assert_str_eq(host_call(&host, "queue/a", "take", "[{\"wait\": true}]"), "waiting");
@@ -198,9 +192,8 @@ START_TEST(so_many_calls_may_wait)
     ck_assert_str_eq(host_call(&host, "queue/b", "take", "[{\"wait\": true}]"), "waiting");
     host.late_ack = 0;
 }
-END_TEST
 
-START_TEST(a_lock_goes_to_the_next_in_line)
+TEST(a_lock_goes_to_the_next_in_line)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     host_call(&host, "lock/a", "take", "[]");
@@ -213,11 +206,10 @@ START_TEST(a_lock_goes_to_the_next_in_line)
     ck_assert_str_eq(host_peek(&host, "lock/a", "held", "[]"),
                      "done {\"node\": \"gw-01\", \"token\": 5, \"waiting\": 0}");
 }
-END_TEST
 
 // --- Beginning and ending ----------------------------------------------------------------------
 
-START_TEST(a_session_is_opened_once)
+TEST(a_session_is_opened_once)
 {
     uint8_t bytes[100];
     size_t len = objects_command_open(bytes, sizeof bytes, "gw-02", 99);
@@ -227,9 +219,8 @@ START_TEST(a_session_is_opened_once)
     host_apply(&host, bytes, objects_command_open(bytes, sizeof bytes, "gw-02", 98));
     ck_assert_str_eq(host_told(&host), "4#0 done; ");
 }
-END_TEST
 
-START_TEST(there_are_so_many_sessions)
+TEST(there_are_so_many_sessions)
 {
     uint8_t bytes[100];
     for (int i = 1; i < OBJECTS_SESSIONS_MAX; i++) {
@@ -242,10 +233,9 @@ START_TEST(there_are_so_many_sessions)
     host_apply(&host, bytes, objects_command_open(bytes, sizeof bytes, "gw-03", 5));
     ck_assert_str_eq(host_told(&host), "1027#0 done; ");
 }
-END_TEST
 
 // Its locks go to others at once, its entries and its place in lines are gone, its calls refused.
-START_TEST(a_session_ends_with_what_was_its_own)
+TEST(a_session_ends_with_what_was_its_own)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     host_call(&host, "lock/a", "take", "[]");
@@ -270,10 +260,9 @@ START_TEST(a_session_ends_with_what_was_its_own)
     ck_assert_str_eq(host_call(&host, "counter/a", "add", "[1]"), "ended");
     ck_assert_str_eq(host_peek(&host, "counter/a", "get", "[]"), "done 0");
 }
-END_TEST
 
 // Who holds a lock and stands in its line as well does not get it from itself when it ends.
-START_TEST(a_session_that_ends_inherits_nothing)
+TEST(a_session_that_ends_inherits_nothing)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     host_call(&host, "lock/a", "take", "[]");
@@ -285,11 +274,10 @@ START_TEST(a_session_that_ends_inherits_nothing)
     end_session(first);
     ck_assert_str_eq(host_peek(&host, "lock/a", "held", "[]"), "none");
 }
-END_TEST
 
 // --- Other commands ----------------------------------------------------------------------------
 
-START_TEST(the_version_only_grows)
+TEST(the_version_only_grows)
 {
     uint8_t bytes[20];
     host_apply(&host, bytes, objects_command_version(bytes, sizeof bytes, 3));
@@ -297,9 +285,8 @@ START_TEST(the_version_only_grows)
     host_apply(&host, bytes, objects_command_version(bytes, sizeof bytes, 2));
     ck_assert_uint_eq(objects_version(host.objects), 3);
 }
-END_TEST
 
-START_TEST(an_entry_is_applied_once)
+TEST(an_entry_is_applied_once)
 {
     uint8_t bytes[100];
     size_t len = host_command(&host, bytes, 1, "counter/a", "add", "[1]");
@@ -309,10 +296,9 @@ START_TEST(an_entry_is_applied_once)
     ck_assert_str_eq(host_peek(&host, "counter/a", "get", "[]"), "done 1");
     ck_assert_uint_eq(objects_index(host.objects), 2);
 }
-END_TEST
 
 // Every beginning of a command, and every byte of it changed.
-START_TEST(any_bytes_may_come)
+TEST(any_bytes_may_come)
 {
     uint8_t bytes[100], changed[100];
     size_t len = host_command(&host, bytes, 1, "dict/a", "set", "[\"k\", {\"a\": [1.5, null]}]");
@@ -326,9 +312,8 @@ START_TEST(any_bytes_may_come)
         }
     }
 }
-END_TEST
 
-START_TEST(commands_need_their_room)
+TEST(commands_need_their_room)
 {
     uint8_t bytes[200];
     size_t len = host_command(&host, bytes, 1, "dict/a", "set", "[\"k\", {\"a\": [1.5, null]}]");
@@ -351,38 +336,4 @@ START_TEST(commands_need_their_room)
     ck_assert_uint_eq(objects_command_call(bytes, sizeof bytes, &call), 0);
     ck_assert_uint_eq(objects_command_open(bytes, sizeof bytes, "", 1), 0);
     ck_assert_uint_eq(objects_command_open(bytes, sizeof bytes, "gw-01", 0), 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("objects_sessions");
-    TCase *tcase = tcase_create("objects_sessions");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 30);
-    tcase_add_test(tcase, a_call_is_carried_out_once);
-    tcase_add_test(tcase, a_call_after_a_gap_changes_nothing);
-    tcase_add_test(tcase, a_read_is_read_again);
-    tcase_add_test(tcase, calls_are_sent_again_in_order);
-    tcase_add_test(tcase, answers_are_kept_within_limits);
-    tcase_add_test(tcase, answers_take_bytes_within_limits);
-    tcase_add_test(tcase, who_waits_first_is_served_first);
-    tcase_add_test(tcase, a_late_answer_is_kept);
-    tcase_add_test(tcase, a_wait_is_withdrawn);
-    tcase_add_test(tcase, so_many_calls_may_wait);
-    tcase_add_test(tcase, a_lock_goes_to_the_next_in_line);
-    tcase_add_test(tcase, a_session_is_opened_once);
-    tcase_add_test(tcase, there_are_so_many_sessions);
-    tcase_add_test(tcase, a_session_ends_with_what_was_its_own);
-    tcase_add_test(tcase, a_session_that_ends_inherits_nothing);
-    tcase_add_test(tcase, the_version_only_grows);
-    tcase_add_test(tcase, an_entry_is_applied_once);
-    tcase_add_test(tcase, any_bytes_may_come);
-    tcase_add_test(tcase, commands_need_their_room);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Snapshots: written while all goes on, the same bytes for the same state; and any bytes are
 // loaded, or refused. Objects of a program's own, which are saved by the program.
-#include <check.h>
 
+#include "harness/test.h"
 #include "objects_host.h"
 
 #include <stdio.h>
@@ -56,8 +56,11 @@ static uint8_t *save(struct objects *objects, size_t piece, size_t *len)
 
 // --- Saving ------------------------------------------------------------------------------------
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 30);
+CASE("objects_snapshots");
+
 // Whatever changes between the pieces, the snapshot is of the moment at which it was begun.
-START_TEST(a_snapshot_is_of_one_moment)
+TEST(a_snapshot_is_of_one_moment)
 {
     static const struct host_step changes[] = {
         {"pqueue/a", "take", "[]", ""},      {"counter/a", "add", "[5]", ""},
@@ -86,10 +89,9 @@ START_TEST(a_snapshot_is_of_one_moment)
     ck_assert_mem_eq(bytes, saved, len);
     free(saved);
 }
-END_TEST
 
 // The object that is being written changes at each of its places.
-START_TEST(a_half_written_object_changes)
+TEST(a_half_written_object_changes)
 {
     size_t len, at = 0, more;
     uint8_t bytes[4000];
@@ -115,9 +117,8 @@ START_TEST(a_half_written_object_changes)
     }
     free(saved);
 }
-END_TEST
 
-START_TEST(a_snapshot_is_given_up)
+TEST(a_snapshot_is_given_up)
 {
     uint8_t bytes[100];
     fill();
@@ -130,11 +131,10 @@ START_TEST(a_snapshot_is_given_up)
     objects_save_begin(host.objects);
     ck_assert_uint_eq(objects_save_next(host.objects, bytes, sizeof bytes), sizeof bytes);
 }
-END_TEST
 
 // --- Loading -----------------------------------------------------------------------------------
 
-START_TEST(what_was_saved_is_loaded)
+TEST(what_was_saved_is_loaded)
 {
     size_t len, again;
     fill();
@@ -152,10 +152,9 @@ START_TEST(what_was_saved_is_loaded)
     objects_free(other);
     free(saved);
 }
-END_TEST
 
 // No beginning of it is whole, nothing may follow it, and no bit may be another one.
-START_TEST(what_is_no_snapshot_is_refused)
+TEST(what_is_no_snapshot_is_refused)
 {
     size_t len, empty;
     fill();
@@ -183,7 +182,6 @@ START_TEST(what_is_no_snapshot_is_refused)
     objects_free(other);
     free(saved);
 }
-END_TEST
 
 // --- Objects of a program's own ----------------------------------------------------------------
 
@@ -252,7 +250,7 @@ static int sum_load(void *object, int (*read)(void *from, void *bytes, size_t le
 static const struct objects_custom_ops sum_ops = {
     .apply = sum_apply, .bytes = sum_bytes, .save = sum_save, .load = sum_load, .peek = sum_peek};
 
-START_TEST(a_program_has_its_own_objects)
+TEST(a_program_has_its_own_objects)
 {
     size_t len;
     struct sum sum = {0}, second = {0};
@@ -281,7 +279,6 @@ START_TEST(a_program_has_its_own_objects)
     objects_free(other);
     free(saved);
 }
-END_TEST
 
 static int failing_save(void *object, int (*write)(void *to, const void *bytes, size_t len),
                         void *to)
@@ -290,7 +287,7 @@ static int failing_save(void *object, int (*write)(void *to, const void *bytes, 
 }
 
 // The first save runs just before a call changes the object.
-START_TEST(a_failed_save_is_reported)
+TEST(a_failed_save_is_reported)
 {
     uint8_t bytes[1000];
     static struct sum sum;
@@ -308,26 +305,4 @@ START_TEST(a_failed_save_is_reported)
         objects_save_next(host.objects, bytes, sizeof bytes);
         ck_assert(objects_save_has_failed(host.objects) == (i == 0));
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("objects_snapshots");
-    TCase *tcase = tcase_create("objects_snapshots");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 30);
-    tcase_add_test(tcase, a_snapshot_is_of_one_moment);
-    tcase_add_test(tcase, a_half_written_object_changes);
-    tcase_add_test(tcase, a_snapshot_is_given_up);
-    tcase_add_test(tcase, what_was_saved_is_loaded);
-    tcase_add_test(tcase, what_is_no_snapshot_is_refused);
-    tcase_add_test(tcase, a_program_has_its_own_objects);
-    tcase_add_test(tcase, a_failed_save_is_reported);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Values: each has one form, whatever encoder a user has; what has another one is refused by all
 // members.
-#include <check.h>
 
+#include "harness/test.h"
 #include "objects_host.h"
 #include "strict/objects/base/canonical.h"
 
@@ -45,7 +45,9 @@ static void ck_written(const char *given, const char *expected)
     }
 }
 
-START_TEST(values_have_one_form)
+CASE("objects_values");
+
+TEST(values_have_one_form)
 {
     static const char *const values[][2] = {
         {"01", "01"},
@@ -72,9 +74,8 @@ START_TEST(values_have_one_form)
         ck_written(values[i][0], values[i][1]);
     }
 }
-END_TEST
 
-START_TEST(what_is_no_value_is_refused)
+TEST(what_is_no_value_is_refused)
 {
     static const char *const values[] = {
         "",
@@ -106,9 +107,8 @@ START_TEST(what_is_no_value_is_refused)
         ck_written(values[i], NULL);
     }
 }
-END_TEST
 
-START_TEST(values_are_so_deep)
+TEST(values_are_so_deep)
 {
     char given[2 * CANONICAL_DEPTH_MAX + 5] = "";
     for (int i = 0; i < CANONICAL_DEPTH_MAX; i++) {
@@ -119,10 +119,9 @@ START_TEST(values_are_so_deep)
     memcpy(given + 2 * CANONICAL_DEPTH_MAX, "8101", 5);
     ck_written(given, NULL);
 }
-END_TEST
 
 // Thousands of keys, the last one first.
-START_TEST(a_large_map_is_sorted)
+TEST(a_large_map_is_sorted)
 {
     enum { KEYS = 9999 };
     static uint8_t given[64 * 1024], written[64 * 1024];
@@ -146,14 +145,13 @@ START_TEST(a_large_map_is_sorted)
     from = (struct span){written, len};
     ck_assert(canonical_take(&from, &value));
 }
-END_TEST
 
 static int sign(int order)
 {
     return (order > 0) - (order < 0);
 }
 
-START_TEST(values_have_an_order)
+TEST(values_have_an_order)
 {
     static const char *const values[] = {
         "f6",
@@ -191,22 +189,4 @@ START_TEST(values_have_an_order)
                           values[k]);
         }
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("objects_values");
-    TCase *tcase = tcase_create("objects_values");
-    tcase_add_test(tcase, values_have_one_form);
-    tcase_add_test(tcase, what_is_no_value_is_refused);
-    tcase_add_test(tcase, values_are_so_deep);
-    tcase_add_test(tcase, a_large_map_is_sorted);
-    tcase_add_test(tcase, values_have_an_order);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,12 +4,12 @@
 #include "asyncactor/strict.h"
 #include "core/wire/codec.h"
 #include "fake.h"
+#include "harness/test.h"
 #include "lib/link/link.h"
 #include "lib/seal/seal.h"
 #include "strict/cluster/bootstrap.h"
 #include "strict/replica/raft_codec.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -84,7 +84,9 @@ static size_t encode_old_vers(uint8_t packet[MESSAGE_MAX_BYTES])
     return codec_encode(&vers, packet, MESSAGE_MAX_BYTES);
 }
 
-START_TEST(plain_group_warns_once)
+CASE("old release");
+
+TEST(plain_group_warns_once)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     join(NULL);
@@ -95,9 +97,8 @@ START_TEST(plain_group_warns_once)
     expect_one_warning("(old)", "upgrade or stop");
     leave();
 }
-END_TEST
 
-START_TEST(encrypted_group_drops_the_packets_and_warns_once)
+TEST(encrypted_group_drops_the_packets_and_warns_once)
 {
     char path[] = "/tmp/test-old-release-XXXXXX";
     int fd = mkstemp(path);
@@ -117,7 +118,6 @@ START_TEST(encrypted_group_drops_the_packets_and_warns_once)
     ck_assert_uint_eq(actor_dropped(actor, DROP_OLD_RELEASE - 1), 3);
     leave();
 }
-END_TEST
 
 // --- Strict groups -------------------------------------------------------------------------------
 
@@ -135,7 +135,7 @@ static void receive_hello(const char *name, uint64_t id, bool is_upgraded)
                              codec_encode(&tell, packet, sizeof packet));
 }
 
-START_TEST(strict_group_warns_once)
+TEST(strict_group_warns_once)
 {
     struct actor_strict_config *config = actor_strict_config_new();
     join(NULL);
@@ -150,10 +150,9 @@ START_TEST(strict_group_warns_once)
     expect_one_warning("node old ", "upgrade or stop");
     leave();
 }
-END_TEST
 
 // Three old nodes could form a cluster of their own, so three new ones are no quorum beside them.
-START_TEST(old_nodes_raise_the_quorum_and_do_not_fill_it)
+TEST(old_nodes_raise_the_quorum_and_do_not_fill_it)
 {
     const struct bootstrap bootstrap = {.id = 1, .expect = 3};
     struct neighbours others = {0};
@@ -167,10 +166,9 @@ START_TEST(old_nodes_raise_the_quorum_and_do_not_fill_it)
     ck_assert_uint_eq(census.connected, 3);
     discovery_free(&others);
 }
-END_TEST
 
 // Release 0.7.0 reads the same flag, and would take this release for 0.2.0 without it.
-START_TEST(raft_messages_are_marked_as_new)
+TEST(raft_messages_are_marked_as_new)
 {
     const struct raft_message message = {.type = RAFT_APPEND};
     struct buffer encoded = {0};
@@ -184,22 +182,4 @@ START_TEST(raft_messages_are_marked_as_new)
     bytes[1] = 0;
     ck_assert(raft_codec_is_legacy(bytes, len));
     buffer_free(&encoded);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("old release");
-    TCase *tests = tcase_create("old release");
-    tcase_add_test(tests, plain_group_warns_once);
-    tcase_add_test(tests, encrypted_group_drops_the_packets_and_warns_once);
-    tcase_add_test(tests, strict_group_warns_once);
-    tcase_add_test(tests, old_nodes_raise_the_quorum_and_do_not_fill_it);
-    tcase_add_test(tests, raft_messages_are_marked_as_new);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
