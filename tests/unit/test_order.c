@@ -2,14 +2,16 @@
 // Tests the order of turns: the line and its places (D1), a node that is alone (D2), two beacons of
 // one node (W1), which nodes may enter the ring (E1 to X1). Times are given as in the paper: d, in
 // gaps after the end of the cycle.
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
 
 static struct script *s;
 
@@ -119,6 +121,9 @@ static void ck_expected(double head, bool expected)
 
 // --- D1: places --------------------------------------------------------------------------------
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("D1: places");
+
 static const struct {
     const char *ours, *ring;
     double d;
@@ -133,22 +138,20 @@ static const struct {
     {"abcdefg", "a m b c d e f g", 2.35}, // more places than delays
 };
 
-START_TEST(d1_each_place_has_its_delay)
+TEST(d1_each_place_has_its_delay, .loops = COUNT(places))
 {
     script_config(s)->params.nodes = 8;
     on_ring(places[_i].ours, places[_i].ring);
     ck_delay(2, places[_i].d);
 }
-END_TEST
 
-START_TEST(d1_an_expected_newcomer_stands_before_the_ring)
+TEST(d1_an_expected_newcomer_stands_before_the_ring)
 {
     on_ring("abx", "a m");
     ck_delay(2, 1.5);
 }
-END_TEST
 
-START_TEST(d1_an_expected_python_node_makes_the_line_keep_clear_of_its_times)
+TEST(d1_an_expected_python_node_makes_the_line_keep_clear_of_its_times)
 {
     listening();
     hear_init(s, "x");
@@ -163,10 +166,11 @@ START_TEST(d1_an_expected_python_node_makes_the_line_keep_clear_of_its_times)
     }
     ck_delay(22 * 8 - 6, 2); // X1: x has waited for 4 turns of the ring
 }
-END_TEST
+
+CASE("X1: a Python node");
 
 // q's beacon loses a gap after p's. A Python node (0) may lead all the same; one of ours gives way.
-START_TEST(x1_the_turn_of_a_second_python_ring_is_waited_for)
+TEST(x1_the_turn_of_a_second_python_ring_is_waited_for, .loops = 2)
 {
     listening();
     at(s, 2);
@@ -176,9 +180,10 @@ START_TEST(x1_the_turn_of_a_second_python_ring_is_waited_for)
     hear_ping(s, 2, "q r");
     ck_delay(2, (_i == 0 ? 0.75 : 0));
 }
-END_TEST
 
-START_TEST(d1_nodes_known_not_to_be_ready_do_not_count)
+CASE("D1: places");
+
+TEST(d1_nodes_known_not_to_be_ready_do_not_count)
 {
     listening();
     meet("ab");
@@ -188,22 +193,19 @@ START_TEST(d1_nodes_known_not_to_be_ready_do_not_count)
     hear_ping(s, 0, "a m b");
     ck_delay(12, -1);
 }
-END_TEST
 
-START_TEST(d1_anyone_else_waits_for_one_more_cycle_while_the_ring_lives)
+TEST(d1_anyone_else_waits_for_one_more_cycle_while_the_ring_lives)
 {
     on_ring("abz", "a b");
     ck_last_resort(2);
 }
-END_TEST
 
 // Heard of by a hist, in the middle of a slot: nobody can expect m.
-START_TEST(d1_anyone_else_is_the_last_resort)
+TEST(d1_anyone_else_is_the_last_resort)
 {
     join(s, "az", hear_hist, 0, "a");
     ck_delay_between(2, 2.4, 2.6);
 }
-END_TEST
 
 // By their hashes: a z v d j ... m y x n ... b.
 static const struct {
@@ -215,15 +217,14 @@ static const struct {
     {"azvdj", "a", 2.35}, {"azyxn", "a", 1.5}, // these would be expected later
 };
 
-START_TEST(d1_behind_a_ring_that_dies_stand_those_who_would_be_expected_next)
+TEST(d1_behind_a_ring_that_dies_stand_those_who_would_be_expected_next, .loops = COUNT(behind))
 {
     on_ring(behind[_i].ours, behind[_i].ring);
     ck_delay(2, behind[_i].d);
 }
-END_TEST
 
 // All of the ring but a have ceased to be ready: they have no place.
-START_TEST(d1_a_ring_dies_when_fewer_than_two_of_it_may_lead)
+TEST(d1_a_ring_dies_when_fewer_than_two_of_it_may_lead, .loops = 2)
 {
     listening();
     meet("abcz");
@@ -239,9 +240,8 @@ START_TEST(d1_a_ring_dies_when_fewer_than_two_of_it_may_lead)
         ck_last_resort(2);
     }
 }
-END_TEST
 
-START_TEST(d1_behind_a_full_ring_that_dies_nobody_stands_until_it_opens)
+TEST(d1_behind_a_full_ring_that_dies_nobody_stands_until_it_opens)
 {
     script_config(s)->params.nodes = 2;
     listening();
@@ -251,16 +251,14 @@ START_TEST(d1_behind_a_full_ring_that_dies_nobody_stands_until_it_opens)
     hear_ping(s, 0, "a b");
     ck_delay_between(2, 2.4, 2.6);
 }
-END_TEST
 
-START_TEST(d1_a_python_node_keeps_those_behind_the_ring_clear_of_its_times)
+TEST(d1_a_python_node_keeps_those_behind_the_ring_clear_of_its_times)
 {
     on_ring("z", "a");
     ck_delay(2, 2);
 }
-END_TEST
 
-START_TEST(d1_nodes_that_are_not_ready_keep_no_ring_alive)
+TEST(d1_nodes_that_are_not_ready_keep_no_ring_alive)
 {
     listening();
     meet("abz");
@@ -272,7 +270,6 @@ START_TEST(d1_nodes_that_are_not_ready_keep_no_ring_alive)
     hear_ping(s, -1, "b a"); // E1: z is expected, as in slot 1; then a, then m
     ck_delay(18, 2);
 }
-END_TEST
 
 static double last_resort_of(const char *name, int slot)
 {
@@ -283,32 +280,29 @@ static double last_resort_of(const char *name, int slot)
     return delay_after(take_turns(2, slot));
 }
 
-START_TEST(d1_the_last_resort_is_spread_by_name_and_slot)
+TEST(d1_the_last_resort_is_spread_by_name_and_slot)
 {
     double d = last_resort_of("m", 1);
     ck_assert_double_gt(fabs(last_resort_of("o", 1) - d), 0.001);
     ck_assert_double_gt(fabs(last_resort_of("m", 3) - d), 0.001);
 }
-END_TEST
 
-START_TEST(d1_the_sender_speaks_again_after_all_others)
+TEST(d1_the_sender_speaks_again_after_all_others)
 {
     on_ring("a", "a m");
     ck_assert_str_eq(beacons(24), " 10.500");
     hear_init(s, "x"); // it isn't alone
     ck_delay(10.5, 2.7);
 }
-END_TEST
 
-START_TEST(d1_a_node_that_is_not_ready_lets_all_others_speak)
+TEST(d1_a_node_that_is_not_ready_lets_all_others_speak)
 {
     script_value(s, -1);
     on_ring("ab", "a b m");
     ck_delay_between(2, 4.6 + 2.4 + one_more_cycle, 4.6 + 2.6 + one_more_cycle);
 }
-END_TEST
 
-START_TEST(d1_a_node_that_is_not_ready_is_the_last_resort_where_nobody_is)
+TEST(d1_a_node_that_is_not_ready_is_the_last_resort_where_nobody_is)
 {
     script_value(s, -1);
     listening();
@@ -319,38 +313,36 @@ START_TEST(d1_a_node_that_is_not_ready_is_the_last_resort_where_nobody_is)
     hear_ping(s, -1, "a b");
     ck_delay_between(10, 4.6 + 2.4, 4.6 + 2.6);
 }
-END_TEST
 
 // --- D2 to W1: alone ---------------------------------------------------------------------------
 
-START_TEST(d2_a_node_that_is_alone_renews_before_its_tag_ends)
+CASE("D2 to W1: alone");
+
+TEST(d2_a_node_that_is_alone_renews_before_its_tag_ends)
 {
     listening();
     // cycle - gap - 2 slack, with slack = gap/20 + cycle/1000 = 0.085
     ck_assert_str_eq(beacons(25), " 4.750 13.080 21.410");
 }
-END_TEST
 
-START_TEST(d2_a_node_that_heard_somebody_is_not_alone_for_two_longest_slots)
+TEST(d2_a_node_that_heard_somebody_is_not_alone_for_two_longest_slots)
 {
     listening();
     at(s, 7);
     hear_init(s, "x"); // 27.5 before 34.5; the renewal at 13.08 was planned before
     ck_assert_str_eq(beacons(60), " 13.080 27.130 41.180 49.510 57.840");
 }
-END_TEST
 
-START_TEST(d2_after_two_longest_slots_it_is_alone_again)
+TEST(d2_after_two_longest_slots_it_is_alone_again)
 {
     listening();
     at(s, 13.68);
     hear_init(s, "x"); // 27.5 before 41.18, but for what is 0.1 less
     ck_assert_str_eq(beacons(50), " 21.410 35.460 49.510");
 }
-END_TEST
 
 // A node is old there that has not been heard since the clock began, like this one itself.
-START_TEST(d2_it_is_the_same_on_a_host_that_has_been_up_for_long)
+TEST(d2_it_is_the_same_on_a_host_that_has_been_up_for_long)
 {
     at(s, 1000001);
     link_up(s);
@@ -359,9 +351,8 @@ START_TEST(d2_it_is_the_same_on_a_host_that_has_been_up_for_long)
     ck_assert_str_eq(beacons(1000060),
                      " 1000013.080 1000027.130 1000041.180 1000049.510 1000057.840");
 }
-END_TEST
 
-START_TEST(d2_and_beside_one_that_is_heard_it_never_goes_on_early)
+TEST(d2_and_beside_one_that_is_heard_it_never_goes_on_early)
 {
     at(s, 1000001);
     link_up(s);
@@ -372,11 +363,10 @@ START_TEST(d2_and_beside_one_that_is_heard_it_never_goes_on_early)
     }
     ck_assert_str_eq(beacons(1000110), " 1000089.050 1000103.100");
 }
-END_TEST
 
 // A node of ours that is not ready does not keep m from going on. A Python node does, as it may be
 // ready by now.
-START_TEST(d2_beside_nodes_of_ours_that_are_not_ready_it_leads_alone)
+TEST(d2_beside_nodes_of_ours_that_are_not_ready_it_leads_alone, .loops = 2)
 {
     listening();
     if (_i == 0) {
@@ -386,18 +376,16 @@ START_TEST(d2_beside_nodes_of_ours_that_are_not_ready_it_leads_alone)
     hear_ping(s, -1, "x");
     ck_assert_str_eq(beacons(42), _i == 0 ? " 18.800 27.130 35.460" : " 13.080 27.130 41.180");
 }
-END_TEST
 
-START_TEST(d2_a_renewal_is_off_once_another_has_spoken)
+TEST(d2_a_renewal_is_off_once_another_has_spoken)
 {
     listening();
     at(s, 7);
     hear_ping(s, 0, "a m");
     ck_delay(7, 0); // a Python node's successor
 }
-END_TEST
 
-START_TEST(w1_no_two_beacons_in_one_gap)
+TEST(w1_no_two_beacons_in_one_gap)
 {
     struct params slower = params_default;
     slower.version = 1;
@@ -410,9 +398,10 @@ START_TEST(w1_no_two_beacons_in_one_gap)
     hear_params(s, "a", &slower);
     ck_assert_str_eq(beacons(9), " 8.530");
 }
-END_TEST
 
 // --- E1: who may enter -------------------------------------------------------------------------
+
+CASE("E1: who may enter");
 
 // In the order of their hashes: a z v ... m y x n ... b.
 static const struct {
@@ -422,7 +411,7 @@ static const struct {
     {"", true}, {"y", true}, {"xn", true}, {"z", false}, {"zy", false},
 };
 
-START_TEST(e1_expected_is_the_next_after_the_last_entry)
+TEST(e1_expected_is_the_next_after_the_last_entry, .loops = COUNT(after_a))
 {
     listening();
     meet(after_a[_i].outsiders);
@@ -431,18 +420,16 @@ START_TEST(e1_expected_is_the_next_after_the_last_entry)
     hear_ping(s, 0, "a b");
     ck_expected(2, after_a[_i].mine);
 }
-END_TEST
 
 static const bool mine_of_three[] = {false, false, true, false, false, true}; // z, v, m
 
-START_TEST(e1_in_each_slot_it_is_the_next_round_and_round)
+TEST(e1_in_each_slot_it_is_the_next_round_and_round, .loops = COUNT(mine_of_three))
 {
     on_ring("abzv", "a b");
     ck_expected(take_turns(2, _i + 1), mine_of_three[_i]);
 }
-END_TEST
 
-START_TEST(e1_an_entry_begins_anew)
+TEST(e1_an_entry_begins_anew)
 {
     on_ring("abxn", "a b");
     take_turns(2, 2);
@@ -450,29 +437,26 @@ START_TEST(e1_an_entry_begins_anew)
     hear_ping(s, 0, "x b a");
     ck_expected(18, false); // n, m
 }
-END_TEST
 
 static const bool mine_when_full[] = {false, false, true, true};
 
-START_TEST(e1_a_full_ring_opens_after_a_turn_of_each)
+TEST(e1_a_full_ring_opens_after_a_turn_of_each, .loops = COUNT(mine_when_full))
 {
     script_config(s)->params.nodes = 2;
     on_ring("ab", "a b");
     ck_expected(take_turns(2, _i + 1), mine_when_full[_i]);
 }
-END_TEST
 
 static const bool mine_when_open[] = {false, false, false, false, true}; // z, v, m
 
-START_TEST(e1_from_there_on_it_counts_from_the_last_entry)
+TEST(e1_from_there_on_it_counts_from_the_last_entry, .loops = COUNT(mine_when_open))
 {
     script_config(s)->params.nodes = 2;
     on_ring("abzv", "a b");
     ck_expected(take_turns(2, _i + 1), mine_when_open[_i]);
 }
-END_TEST
 
-START_TEST(e1_a_ring_that_cannot_lead_keeps_nobody_out)
+TEST(e1_a_ring_that_cannot_lead_keeps_nobody_out)
 {
     script_config(s)->params.nodes = 2;
     listening();
@@ -483,9 +467,8 @@ START_TEST(e1_a_ring_that_cannot_lead_keeps_nobody_out)
     hear_ping(s, -1, "a b");
     ck_expected(10, true);
 }
-END_TEST
 
-START_TEST(e1_nobody_expects_a_node_first_heard_in_the_present_slot)
+TEST(e1_nobody_expects_a_node_first_heard_in_the_present_slot)
 {
     on_ring("bc", "a c");
     hear_init(s, "a"); // nor one that starts anew in it
@@ -493,19 +476,17 @@ START_TEST(e1_nobody_expects_a_node_first_heard_in_the_present_slot)
     hear_ping(s, 1, "b c"); // they have crossed, in slot 1
     ck_expected(2, true);
 }
-END_TEST
 
-START_TEST(e1_it_is_expected_from_the_next_slot_on)
+TEST(e1_it_is_expected_from_the_next_slot_on)
 {
     on_ring("ab", "a b");
     meet("z");
     ck_expected(take_turns(2, 3), false);
 }
-END_TEST
 
 static const bool says_it_is_ready[] = {false, true};
 
-START_TEST(e1_an_outsider_that_is_not_ready_is_not_expected)
+TEST(e1_an_outsider_that_is_not_ready_is_not_expected, .loops = COUNT(says_it_is_ready))
 {
     script_config(s)->params.nodes = 2;
     listening();
@@ -520,7 +501,6 @@ START_TEST(e1_an_outsider_that_is_not_ready_is_not_expected)
     }
     ck_expected(take_turns(5, 5), !says_it_is_ready[_i]);
 }
-END_TEST
 
 static void init_of_z(void)
 {
@@ -552,7 +532,7 @@ static const struct {
     {z_is_ready, init_of_z, true},
 };
 
-START_TEST(j2_who_says_that_it_is_not_ready_is_not_expected)
+TEST(j2_who_says_that_it_is_not_ready_is_not_expected, .loops = COUNT(sayings))
 {
     on_ring("abz", "a b");
     take_turns(2, 2);
@@ -560,9 +540,8 @@ START_TEST(j2_who_says_that_it_is_not_ready_is_not_expected)
     sayings[_i].then();
     ck_expected(take_turns(3, 3), !sayings[_i].ready); // as in slot 1: z, if it is ready
 }
-END_TEST
 
-START_TEST(j2_who_says_that_it_is_not_ready_has_no_place)
+TEST(j2_who_says_that_it_is_not_ready_has_no_place)
 {
     listening();
     meet("ab");
@@ -574,10 +553,11 @@ START_TEST(j2_who_says_that_it_is_not_ready_has_no_place)
     hear_init(s, "b");
     ck_delay(10, -1); // not behind b, although that was ready in its last turn
 }
-END_TEST
+
+CASE("X1: a Python node");
 
 // Nothing is said of a Python node but by its beacons: it may have become ready.
-START_TEST(x1_a_python_node_that_starts_anew_may_be_ready)
+TEST(x1_a_python_node_that_starts_anew_may_be_ready)
 {
     listening();
     meet("a");
@@ -588,7 +568,8 @@ START_TEST(x1_a_python_node_that_starts_anew_may_be_ready)
     hear_init(s, "b");
     ck_delay(10, 2);
 }
-END_TEST
+
+CASE("E1: silence");
 
 static const struct {
     const char *ours; // b begins the slots in which z is expected
@@ -601,7 +582,7 @@ static const struct {
 };
 
 // b enters in slot 2; z is expected in slots 2, 4 and 6.
-START_TEST(e1_who_stayed_silent_twice_is_not_expected)
+TEST(e1_who_stayed_silent_twice_is_not_expected, .loops = COUNT(silences))
 {
     bool python = silences[_i].ours[1] != 'b';
     on_ring(silences[_i].ours, "a");
@@ -612,45 +593,40 @@ START_TEST(e1_who_stayed_silent_twice_is_not_expected)
         ck_last_resort(head);
     }
 }
-END_TEST
 
 // z, v, m and x are expected in slots 2 to 5, z again in slot 6, and then v: not x, as if nobody
 // had been expected between.
-START_TEST(e1_nobody_behind_a_silent_one_is_skipped)
+TEST(e1_nobody_behind_a_silent_one_is_skipped)
 {
     on_ring("abvxz", "a");
     double head = let_wait(take_turns(2, 2), 3, 3, 10.4);
     head = let_wait(let_wait(head, 4, 6, 8), 7, 7, 10.4);
     ck_expected(let_wait(head, 8, 8, 8), true);
 }
-END_TEST
 
-START_TEST(e1_until_it_is_heard_again)
+TEST(e1_until_it_is_heard_again)
 {
     on_ring("abz", "a");
     double head = let_wait(take_turns(2, 2), 3, 5, 10.4);
     meet("z");
     ck_expected(let_wait(head, 6, 6, 8), false);
 }
-END_TEST
 
 // Others may expect other nodes as long as this one has seen nobody enter.
-START_TEST(e1_silence_counts_only_after_an_entry_that_was_seen)
+TEST(e1_silence_counts_only_after_an_entry_that_was_seen)
 {
     on_ring("abz", "a b");
     ck_expected(let_wait(2, 2, 5, 10.4), false);
 }
-END_TEST
 
-START_TEST(e1_silent_once_is_not_enough)
+TEST(e1_silent_once_is_not_enough)
 {
     on_ring("abz", "a");
     ck_expected(let_wait(take_turns(2, 2), 3, 4, 10.4), false);
 }
-END_TEST
 
 // In the first slot in which z is expected c may have been, too; and a has led since.
-START_TEST(e1_whoever_was_expected_may_have_spoken_when_beacons_were_missed)
+TEST(e1_whoever_was_expected_may_have_spoken_when_beacons_were_missed)
 {
     on_ring("abcz", "a c");
     at(s, 10);
@@ -664,9 +640,10 @@ START_TEST(e1_whoever_was_expected_may_have_spoken_when_beacons_were_missed)
     hear_ping(s, 0, "c b a");
     ck_expected(46.8, false);
 }
-END_TEST
 
 // --- X1: a Python node -------------------------------------------------------------------------
+
+CASE("X1: a Python node");
 
 static const struct {
     const char *ring;
@@ -678,7 +655,7 @@ static const struct {
     {"a b", 5, 25, true}, {"a b", 5, 27, false}, {"a b z", 0, 23, true},
 };
 
-START_TEST(x1_a_python_node_is_expected_after_four_turns_of_the_ring)
+TEST(x1_a_python_node_is_expected_after_four_turns_of_the_ring, .loops = COUNT(waits))
 {
     int heard = waits[_i].heard;
     on_ring("ab", waits[_i].ring);
@@ -688,7 +665,6 @@ START_TEST(x1_a_python_node_is_expected_after_four_turns_of_the_ring)
     }
     ck_expected(take_turns(heard > 1 ? heard + 1 : 2, waits[_i].slot), waits[_i].mine);
 }
-END_TEST
 
 // b enters in slot 2. From slot 22 on z is expected in every other one, and silent in 22 and 24.
 static const struct {
@@ -696,16 +672,17 @@ static const struct {
     bool mine;
 } tries[] = {{26, true}, {27, true}, {44, true}, {45, true}, {46, false}, {47, true}};
 
-START_TEST(x1_a_python_node_that_was_silent_is_tried_again_later)
+TEST(x1_a_python_node_that_was_silent_is_tried_again_later, .loops = COUNT(tries))
 {
     on_ring("ab", "a");
     hear_init(s, "z");
     double head = let_wait(take_turns(2, 22), 23, 25, 10.4);
     ck_expected(let_wait(head, 26, tries[_i].slot, 8), tries[_i].mine);
 }
-END_TEST
 
 // --- X1: lots ----------------------------------------------------------------------------------
+
+CASE("X1: lots");
 
 static const struct {
     int draw;
@@ -726,7 +703,7 @@ static void draw_lots(double draw)
     script_draws(s, (double[]){0, share, share, share, share}, 5);
 }
 
-START_TEST(x1_a_node_that_knows_no_other_outsider_draws_lots)
+TEST(x1_a_node_that_knows_no_other_outsider_draws_lots, .loops = COUNT(lots))
 {
     struct params *params = &script_config(s)->params;
     params->nodes = 2;
@@ -736,9 +713,8 @@ START_TEST(x1_a_node_that_knows_no_other_outsider_draws_lots)
     on_ring("a", "a b");
     ck_expected(take_turns(2, 3), lots[_i].mine);
 }
-END_TEST
 
-START_TEST(x1_tickets_count_from_its_last_turn_on)
+TEST(x1_tickets_count_from_its_last_turn_on)
 {
     struct params *params = &script_config(s)->params;
     params->nodes = 2;
@@ -751,26 +727,23 @@ START_TEST(x1_tickets_count_from_its_last_turn_on)
     take_turns(6, 7);
     ck_expected(take_turns(8, 8), false); // 1 + 8 - 4 tickets
 }
-END_TEST
 
-START_TEST(x1_among_ours_alone_the_place_is_its_own)
+TEST(x1_among_ours_alone_the_place_is_its_own)
 {
     script_config(s)->params.nodes = 2;
     draw_lots(1);
     on_ring("ab", "a b");
     ck_expected(take_turns(2, 3), true);
 }
-END_TEST
 
-START_TEST(x1_a_ring_with_room_needs_no_lots)
+TEST(x1_a_ring_with_room_needs_no_lots)
 {
     draw_lots(1);
     on_ring("a", "a b");
     ck_expected(2, true);
 }
-END_TEST
 
-START_TEST(x1_an_outsider_among_others_needs_no_lots)
+TEST(x1_an_outsider_among_others_needs_no_lots)
 {
     script_config(s)->params.nodes = 2;
     draw_lots(1);
@@ -779,23 +752,11 @@ START_TEST(x1_an_outsider_among_others_needs_no_lots)
     meet("z");
     ck_delay(take_turns(6, 6), 0); // z, m, z, m; after a Python node's beacon
 }
-END_TEST
-
-// --- The suite ----------------------------------------------------------------------------------
-
-#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
 
 static const int two_outsiders_slot[] = {3, 4};
 
-START_TEST(x1_no_lots_while_another_outsider_is_known_whatever_the_slot)
+TEST(x1_no_lots_while_another_outsider_is_known_whatever_the_slot,
+     .loops = COUNT(two_outsiders_slot))
 {
     script_config(s)->params.nodes = 2;
     draw_lots(1); // a blank
@@ -803,9 +764,10 @@ START_TEST(x1_no_lots_while_another_outsider_is_known_whatever_the_slot)
     meet(_i == 0 ? "y" : "z"); // slot 3: m, then y; slot 4: z, then m
     ck_assert(delay_after(take_turns(2, two_outsiders_slot[_i])) <= 0.001);
 }
-END_TEST
 
-START_TEST(d1_where_nobody_is_ready_the_line_is_as_ever_but_later)
+CASE("D1: places");
+
+TEST(d1_where_nobody_is_ready_the_line_is_as_ever_but_later)
 {
     script_value(s, -1);
     listening();
@@ -815,109 +777,4 @@ START_TEST(d1_where_nobody_is_ready_the_line_is_as_ever_but_later)
     at(s, 10);
     hear_ping(s, -1, "a b m");
     ck_delay(10, 4.6);
-}
-END_TEST
-
-static void add_d1_places(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "D1: places");
-    tcase_add_loop_test(tcase, d1_each_place_has_its_delay, 0, COUNT(places));
-    tcase_add_test(tcase, d1_an_expected_newcomer_stands_before_the_ring);
-    tcase_add_test(tcase, d1_an_expected_python_node_makes_the_line_keep_clear_of_its_times);
-    tcase_add_test(tcase, d1_nodes_known_not_to_be_ready_do_not_count);
-    tcase_add_test(tcase, d1_anyone_else_waits_for_one_more_cycle_while_the_ring_lives);
-    tcase_add_test(tcase, d1_anyone_else_is_the_last_resort);
-    tcase_add_loop_test(tcase, d1_behind_a_ring_that_dies_stand_those_who_would_be_expected_next, 0,
-                        COUNT(behind));
-    tcase_add_loop_test(tcase, d1_a_ring_dies_when_fewer_than_two_of_it_may_lead, 0, 2);
-    tcase_add_test(tcase, d1_behind_a_full_ring_that_dies_nobody_stands_until_it_opens);
-    tcase_add_test(tcase, d1_a_python_node_keeps_those_behind_the_ring_clear_of_its_times);
-    tcase_add_test(tcase, d1_nodes_that_are_not_ready_keep_no_ring_alive);
-    tcase_add_test(tcase, d1_the_last_resort_is_spread_by_name_and_slot);
-    tcase_add_test(tcase, d1_the_sender_speaks_again_after_all_others);
-    tcase_add_test(tcase, d1_a_node_that_is_not_ready_lets_all_others_speak);
-    tcase_add_test(tcase, d1_a_node_that_is_not_ready_is_the_last_resort_where_nobody_is);
-    tcase_add_test(tcase, d1_where_nobody_is_ready_the_line_is_as_ever_but_later);
-}
-
-static void add_d2_to_d4_alone(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "D2 to W1: alone");
-    tcase_add_test(tcase, d2_a_node_that_is_alone_renews_before_its_tag_ends);
-    tcase_add_test(tcase, d2_a_node_that_heard_somebody_is_not_alone_for_two_longest_slots);
-    tcase_add_test(tcase, d2_after_two_longest_slots_it_is_alone_again);
-    tcase_add_test(tcase, d2_it_is_the_same_on_a_host_that_has_been_up_for_long);
-    tcase_add_test(tcase, d2_and_beside_one_that_is_heard_it_never_goes_on_early);
-    tcase_add_loop_test(tcase, d2_beside_nodes_of_ours_that_are_not_ready_it_leads_alone, 0, 2);
-    tcase_add_test(tcase, d2_a_renewal_is_off_once_another_has_spoken);
-    tcase_add_test(tcase, w1_no_two_beacons_in_one_gap);
-}
-
-static void add_e1_who_may_enter(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "E1: who may enter");
-    tcase_add_loop_test(tcase, e1_expected_is_the_next_after_the_last_entry, 0, COUNT(after_a));
-    tcase_add_loop_test(tcase, e1_in_each_slot_it_is_the_next_round_and_round, 0,
-                        COUNT(mine_of_three));
-    tcase_add_test(tcase, e1_an_entry_begins_anew);
-    tcase_add_loop_test(tcase, e1_a_full_ring_opens_after_a_turn_of_each, 0, COUNT(mine_when_full));
-    tcase_add_loop_test(tcase, e1_from_there_on_it_counts_from_the_last_entry, 0,
-                        COUNT(mine_when_open));
-    tcase_add_test(tcase, e1_a_ring_that_cannot_lead_keeps_nobody_out);
-    tcase_add_test(tcase, e1_nobody_expects_a_node_first_heard_in_the_present_slot);
-    tcase_add_test(tcase, e1_it_is_expected_from_the_next_slot_on);
-    tcase_add_loop_test(tcase, e1_an_outsider_that_is_not_ready_is_not_expected, 0,
-                        COUNT(says_it_is_ready));
-    tcase_add_loop_test(tcase, j2_who_says_that_it_is_not_ready_is_not_expected, 0, COUNT(sayings));
-    tcase_add_test(tcase, j2_who_says_that_it_is_not_ready_has_no_place);
-}
-
-static void add_e1_silence(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "E1: silence");
-    tcase_add_loop_test(tcase, e1_who_stayed_silent_twice_is_not_expected, 0, COUNT(silences));
-    tcase_add_test(tcase, e1_nobody_behind_a_silent_one_is_skipped);
-    tcase_add_test(tcase, e1_until_it_is_heard_again);
-    tcase_add_test(tcase, e1_silence_counts_only_after_an_entry_that_was_seen);
-    tcase_add_test(tcase, e1_silent_once_is_not_enough);
-    tcase_add_test(tcase, e1_whoever_was_expected_may_have_spoken_when_beacons_were_missed);
-}
-
-static void add_e2_a_python_node(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "X1: a Python node");
-    tcase_add_loop_test(tcase, x1_the_turn_of_a_second_python_ring_is_waited_for, 0, 2);
-    tcase_add_test(tcase, x1_a_python_node_that_starts_anew_may_be_ready);
-    tcase_add_loop_test(tcase, x1_a_python_node_that_was_silent_is_tried_again_later, 0,
-                        COUNT(tries));
-    tcase_add_loop_test(tcase, x1_a_python_node_is_expected_after_four_turns_of_the_ring, 0,
-                        COUNT(waits));
-}
-
-static void add_e3_lots(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "X1: lots");
-    tcase_add_loop_test(tcase, x1_a_node_that_knows_no_other_outsider_draws_lots, 0, COUNT(lots));
-    tcase_add_test(tcase, x1_tickets_count_from_its_last_turn_on);
-    tcase_add_test(tcase, x1_among_ours_alone_the_place_is_its_own);
-    tcase_add_test(tcase, x1_a_ring_with_room_needs_no_lots);
-    tcase_add_test(tcase, x1_an_outsider_among_others_needs_no_lots);
-    tcase_add_loop_test(tcase, x1_no_lots_while_another_outsider_is_known_whatever_the_slot, 0,
-                        COUNT(two_outsiders_slot));
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("line");
-    add_d1_places(suite);
-    add_d2_to_d4_alone(suite);
-    add_e1_who_may_enter(suite);
-    add_e1_silence(suite);
-    add_e2_a_python_node(suite);
-    add_e3_lots(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

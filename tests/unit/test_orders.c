@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Tests the rules of the orders that random simulations rarely reach, and their encoding.
 #include "base/util/time_units.h"
+#include "harness/test.h"
 #include "service/agent/operate/orders_json.h"
 #include "service/rules/operation.h"
 #include "service/rules/placer.h"
 
-#include <check.h>
 #include <string.h>
 
 static struct placer placer;
@@ -41,7 +41,10 @@ static void set_up(void)
     orders_add(&orders, "b", true)->is_voter = true;
 }
 
-START_TEST(stop_wins_at_equal_versions_and_needs_a_key)
+FIXTURE(.set_up = set_up);
+CASE("orders: G1 to G5");
+
+TEST(stop_wins_at_equal_versions_and_needs_a_key)
 {
     const struct mode stop = {MODE_STOPPED, .version = 1, .issuer = "b"};
     view.has_key = false;
@@ -53,9 +56,8 @@ START_TEST(stop_wins_at_equal_versions_and_needs_a_key)
     receive((struct orders_message){.mode = {MODE_RUNNING, .version = 1, .issuer = "z"}});
     ck_assert_int_eq(pass(0), BAR_STOPPED);
 }
-END_TEST
 
-START_TEST(leader_stops_after_the_standby_has_stored)
+TEST(leader_stops_after_the_standby_has_stored)
 {
     view.report.flags |= REPORT_LEADS | REPORT_ACTIVE;
     pass(0);
@@ -66,9 +68,8 @@ START_TEST(leader_stops_after_the_standby_has_stored)
     receive((struct orders_message){.mode = orders.mode, .report.flags = REPORT_STORED});
     ck_assert_int_eq(pass(0), BAR_STOPPED);
 }
-END_TEST
 
-START_TEST(request_is_carried_out_once_and_expires)
+TEST(request_is_carried_out_once_and_expires)
 {
     struct orders_message message = {
         .request = {1, VERB_RESTART, .clock_ms = view.now_ns / NS_PER_MS, .to = "a"}};
@@ -78,17 +79,15 @@ START_TEST(request_is_carried_out_once_and_expires)
     message.request.id++;
     ck_assert(!receive(message));
 }
-END_TEST
 
-START_TEST(strict_member_waits_for_the_mode_for_one_timeout)
+TEST(strict_member_waits_for_the_mode_for_one_timeout)
 {
     view.election_ns = 2 * NS_PER_S;
     ck_assert_int_eq(pass(1), BAR_UNINFORMED);
     ck_assert_int_eq(pass(1), BAR_NONE);
 }
-END_TEST
 
-START_TEST(standby_waits_for_all_after_losing_the_majority)
+TEST(standby_waits_for_all_after_losing_the_majority)
 {
     view.waits_for_all = view.has_leader = true;
     receive((struct orders_message){.report = {REPORT_LEADS, .run_epoch = 5}});
@@ -99,9 +98,8 @@ START_TEST(standby_waits_for_all_after_losing_the_majority)
     ck_assert_int_eq(pass(14), BAR_NONE);
     ck_assert_int_eq(pass(1), BAR_VOTER_UNSEEN);
 }
-END_TEST
 
-START_TEST(leader_waits_for_all_after_losing_its_lease)
+TEST(leader_waits_for_all_after_losing_its_lease)
 {
     view.waits_for_all = true;
     view.report.flags |= REPORT_LEADS;
@@ -109,9 +107,8 @@ START_TEST(leader_waits_for_all_after_losing_its_lease)
     view.report.flags = REPORT_SERVES;
     ck_assert_int_eq(pass(2), BAR_VOTER_UNSEEN);
 }
-END_TEST
 
-START_TEST(witnessed_run_ranks_between_earlier_and_own_runs)
+TEST(witnessed_run_ranks_between_earlier_and_own_runs)
 {
     view.waits_for_all = true;
     receive((struct orders_message){.report = {REPORT_UP, .run_epoch = 6}}); // not stored
@@ -123,7 +120,6 @@ START_TEST(witnessed_run_ranks_between_earlier_and_own_runs)
     receive((struct orders_message){.report.run_epoch = 4});
     ck_assert_int_eq(pass(0), BAR_NONE);
 }
-END_TEST
 
 static bool holds_start_after(int seconds)
 {
@@ -138,7 +134,7 @@ static void stop_and_start(void)
     orders_issue(&orders, &view, (struct mode){.kind = MODE_RUNNING});
 }
 
-START_TEST(start_waits_for_a_probe_but_not_for_a_silent_host)
+TEST(start_waits_for_a_probe_but_not_for_a_silent_host)
 {
     stop_and_start();
     view.report.flags |= REPORT_LEADS;
@@ -147,9 +143,8 @@ START_TEST(start_waits_for_a_probe_but_not_for_a_silent_host)
     ck_assert(holds_start_after(1));
     ck_assert(!holds_start_after(1));
 }
-END_TEST
 
-START_TEST(only_an_active_resource_outlasts_the_limit_of_a_probe)
+TEST(only_an_active_resource_outlasts_the_limit_of_a_probe)
 {
     stop_and_start();
     pass(29);
@@ -161,9 +156,8 @@ START_TEST(only_an_active_resource_outlasts_the_limit_of_a_probe)
     pass(0);
     ck_assert(!host_reports(orders.self, REPORT_PROBING));
 }
-END_TEST
 
-START_TEST(start_waits_after_a_partition_but_not_in_a_failover)
+TEST(start_waits_after_a_partition_but_not_in_a_failover)
 {
     view.resources = (struct probe_facts){.can_probe = true, .may_outlive = true};
     orders_connect(&orders);
@@ -181,18 +175,16 @@ START_TEST(start_waits_after_a_partition_but_not_in_a_failover)
         .report = {REPORT_CAN_PROBE, .probe = orders.self->report.probe_request}});
     ck_assert(!holds_start_after(0));
 }
-END_TEST
 
-START_TEST(plain_member_ignores_a_request_to_probe)
+TEST(plain_member_ignores_a_request_to_probe)
 {
     view.report.flags = REPORT_STORED;
     receive((struct orders_message){.inquiry = INQUIRY_ONCE, .report.probe_request = 1});
     pass(1);
     ck_assert(!orders_compose(&orders, &view, &(struct orders_message){0}));
 }
-END_TEST
 
-START_TEST(failed_stop_is_undone_on_another_host_after_its_restart)
+TEST(failed_stop_is_undone_on_another_host_after_its_restart)
 {
     receive((struct orders_message){.mode = {MODE_STOPPED, .version = 1, .issuer = "b"},
                                     .report.flags = REPORT_ORDER_FAILED});
@@ -208,9 +200,8 @@ START_TEST(failed_stop_is_undone_on_another_host_after_its_restart)
     }
     ck_assert(orders.mode.kind == MODE_RUNNING && !orders.has_failed);
 }
-END_TEST
 
-START_TEST(pause_fails_if_a_standby_is_lost_before_it_has_paused)
+TEST(pause_fails_if_a_standby_is_lost_before_it_has_paused)
 {
     struct operation pause = {.id = 1, .verb = VERB_PAUSE};
     view.report.flags |= REPORT_LEADS | REPORT_BUSY | REPORT_PAUSABLE | REPORT_PAUSED;
@@ -225,9 +216,8 @@ START_TEST(pause_fails_if_a_standby_is_lost_before_it_has_paused)
     }
     ck_assert(pause.progress == PROGRESS_STALLED && orders.has_failed);
 }
-END_TEST
 
-START_TEST(only_an_unattended_stop_of_a_running_service_is_late)
+TEST(only_an_unattended_stop_of_a_running_service_is_late, .loops = 3)
 {
     const bool is_active = _i != 1, is_attended = _i == 2;
     view.report.flags |= flag_if(is_active, REPORT_ACTIVE);
@@ -238,7 +228,6 @@ START_TEST(only_an_unattended_stop_of_a_running_service_is_late)
     orders_issue(&orders, &view, (struct mode){.kind = MODE_STOPPED});
     ck_assert(!orders.is_late);
 }
-END_TEST
 
 static void follow(struct operation *operation, int seconds, int flags)
 {
@@ -249,7 +238,7 @@ static void follow(struct operation *operation, int seconds, int flags)
     }
 }
 
-START_TEST(pause_waits_for_a_move_but_not_for_ever)
+TEST(pause_waits_for_a_move_but_not_for_ever, .loops = 2)
 {
     struct operation pause = {.id = 1, .verb = VERB_PAUSE};
     follow(&pause, 5, REPORT_STOPPING);
@@ -262,9 +251,8 @@ START_TEST(pause_waits_for_a_move_but_not_for_ever)
     }
     ck_assert_int_eq(orders.mode.kind, MODE_PAUSED);
 }
-END_TEST
 
-START_TEST(lost_mode_is_learned_only_from_a_host_that_knows_it)
+TEST(lost_mode_is_learned_only_from_a_host_that_knows_it)
 {
     orders.is_mode_lost = true;
     receive((struct orders_message){.report.flags = REPORT_MODE_LOST});
@@ -272,9 +260,8 @@ START_TEST(lost_mode_is_learned_only_from_a_host_that_knows_it)
     receive((struct orders_message){0});
     ck_assert_int_eq(pass(0), BAR_NONE);
 }
-END_TEST
 
-START_TEST(full_table_keeps_voters_and_notes_a_dropped_host)
+TEST(full_table_keeps_voters_and_notes_a_dropped_host)
 {
     for (int i = 0; i < OTHER_HOSTS_MAX; i++) {
         const char node[] = {'n', (char)('0' + i), '\0'};
@@ -286,9 +273,8 @@ START_TEST(full_table_keeps_voters_and_notes_a_dropped_host)
     ck_assert(orders.hosts->has_overflowed);
     ck_assert_ptr_nonnull(host_table_find(orders.hosts, "b"));
 }
-END_TEST
 
-START_TEST(long_reason_is_shortened_to_whole_characters)
+TEST(long_reason_is_shortened_to_whole_characters)
 {
     struct orders_message sent = {.mode = {MODE_STOPPED, .version = 7, .reason = "\n"}}, received;
     char text[200];
@@ -300,9 +286,8 @@ START_TEST(long_reason_is_shortened_to_whole_characters)
     ck_assert_uint_gt(strlen(received.mode.reason), 100);
     ck_assert_mem_eq(received.mode.reason, sent.mode.reason, strlen(received.mode.reason));
 }
-END_TEST
 
-START_TEST(invalid_fields_are_ignored)
+TEST(invalid_fields_are_ignored)
 {
     static const char unknown[] = "orders:[1,0,[3,1]]";
     static const char odd[] = "orders:[-1,9,[2,9223372036854775807,{},\"\\n\",5,[]],0,[1,99],7]";
@@ -312,9 +297,8 @@ START_TEST(invalid_fields_are_ignored)
     ck_assert(!receive(message));
     ck_assert_int_eq(pass(0), BAR_NONE);
 }
-END_TEST
 
-START_TEST(record_of_format_1_is_restored)
+TEST(record_of_format_1_is_restored)
 {
     json_t *record = json_loads("{\"mode\":[1,9,8,\"b\",\"c\",\"why\"],\"report\":[0,5,0,0,7,400,3]"
                                 ",\"hosts\":[\"b\",\"c\"]}",
@@ -326,44 +310,4 @@ START_TEST(record_of_format_1_is_restored)
     ck_assert_int_eq(pass(0), BAR_PAUSED);
     json_decref(again);
     json_decref(record);
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("orders");
-    TCase *tests = add_case(suite, "orders: G1 to G5");
-    tcase_add_test(tests, stop_wins_at_equal_versions_and_needs_a_key);
-    tcase_add_test(tests, leader_stops_after_the_standby_has_stored);
-    tcase_add_test(tests, request_is_carried_out_once_and_expires);
-    tcase_add_test(tests, strict_member_waits_for_the_mode_for_one_timeout);
-    tcase_add_test(tests, standby_waits_for_all_after_losing_the_majority);
-    tcase_add_test(tests, leader_waits_for_all_after_losing_its_lease);
-    tcase_add_test(tests, witnessed_run_ranks_between_earlier_and_own_runs);
-    tcase_add_test(tests, start_waits_for_a_probe_but_not_for_a_silent_host);
-    tcase_add_test(tests, only_an_active_resource_outlasts_the_limit_of_a_probe);
-    tcase_add_test(tests, start_waits_after_a_partition_but_not_in_a_failover);
-    tcase_add_test(tests, plain_member_ignores_a_request_to_probe);
-    tcase_add_test(tests, failed_stop_is_undone_on_another_host_after_its_restart);
-    tcase_add_test(tests, pause_fails_if_a_standby_is_lost_before_it_has_paused);
-    tcase_add_loop_test(tests, only_an_unattended_stop_of_a_running_service_is_late, 0, 3);
-    tcase_add_loop_test(tests, pause_waits_for_a_move_but_not_for_ever, 0, 2);
-    tcase_add_test(tests, lost_mode_is_learned_only_from_a_host_that_knows_it);
-    tcase_add_test(tests, full_table_keeps_voters_and_notes_a_dropped_host);
-    tcase_add_test(tests, long_reason_is_shortened_to_whole_characters);
-    tcase_add_test(tests, invalid_fields_are_ignored);
-    tcase_add_test(tests, record_of_format_1_is_restored);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

@@ -4,14 +4,15 @@
 #include "base/os/clock.h"
 #include "base/os/ratelimit.h"
 #include "base/os/secret_file.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-START_TEST(the_backoff_doubles_up_to_its_maximum)
+CASE("os");
+
+TEST(the_backoff_doubles_up_to_its_maximum)
 {
     struct backoff backoff = backoff_make(100, 300);
     ck_assert(!backoff_is_active(&backoff));
@@ -23,18 +24,16 @@ START_TEST(the_backoff_doubles_up_to_its_maximum)
     backoff_reset(&backoff);
     ck_assert_uint_eq(backoff_take_ms(&backoff), 100);
 }
-END_TEST
 
-START_TEST(jitter_stays_within_a_quarter_of_the_delay)
+TEST(jitter_stays_within_a_quarter_of_the_delay)
 {
     for (int i = 0; i < 100; i++) {
         uint64_t delay_ms = jitter_around_ms(1000);
         ck_assert(delay_ms >= 750 && delay_ms <= 1250);
     }
 }
-END_TEST
 
-START_TEST(the_rate_limit_allows_one_line_a_minute)
+TEST(the_rate_limit_allows_one_line_a_minute)
 {
     struct ratelimit limit = {0};
     ck_assert(ratelimit_allow(&limit, 0));
@@ -42,16 +41,14 @@ START_TEST(the_rate_limit_allows_one_line_a_minute)
     ck_assert(ratelimit_allow(&limit, 60 * NS_PER_S));
     ck_assert_uint_eq(limit.count, 3);
 }
-END_TEST
 
-START_TEST(times_are_converted)
+TEST(times_are_converted)
 {
     struct timespec spec = clock_timespec(3 * NS_PER_S + 7);
     ck_assert(spec.tv_sec == 3 && spec.tv_nsec == 7);
     struct utc_text utc = utc_text(INT64_C(1000000000007));
     ck_assert_str_eq(utc.text, "2001-09-09T01:46:40.007Z");
 }
-END_TEST
 
 // --- Secret files --------------------------------------------------------------------------------
 
@@ -85,7 +82,7 @@ static const struct {
     {"\xff\xfew", NULL, NULL, false},
 };
 
-START_TEST(password_and_token_are_the_first_line)
+TEST(password_and_token_are_the_first_line, .loops = sizeof secrets / sizeof *secrets)
 {
     char secret[SECRET_MAX];
     const char *error = secret_file_read_password(pipe_with(secrets[_i].text), secret);
@@ -95,9 +92,8 @@ START_TEST(password_and_token_are_the_first_line)
     ck_assert_int_eq(secret_file_begins_with_comment(pipe_with(secrets[_i].text)),
                      secrets[_i].begins_with_comment);
 }
-END_TEST
 
-START_TEST(long_password_is_read_whole_or_refused)
+TEST(long_password_is_read_whole_or_refused)
 {
     char text[SECRET_MAX + 16], secret[SECRET_MAX];
     snprintf(text, sizeof text, BOM "%0*d\r\n", SECRET_MAX - 1, 7);
@@ -107,7 +103,6 @@ START_TEST(long_password_is_read_whole_or_refused)
     ck_assert_pstr_eq(secret_file_read_password(pipe_with(text), secret),
                       "the first line is longer than 8191 bytes");
 }
-END_TEST
 
 static const struct {
     const char *text;
@@ -126,7 +121,7 @@ static const struct {
     {"# " KEY_A "\n", 0, false},
 };
 
-START_TEST(key_files_may_have_comments)
+TEST(key_files_may_have_comments, .loops = sizeof key_files / sizeof *key_files)
 {
     uint8_t keys[2][SECRET_KEY_BYTES] = {0};
     struct secret_keys found = secret_file_read_keys(pipe_with(key_files[_i].text), keys, 1);
@@ -136,26 +131,4 @@ START_TEST(key_files_may_have_comments)
     ck_assert_int_eq(found.count, key_files[_i].count);
     ck_assert_int_eq(found.error[0] != '\0', found.count == 0);
     ck_assert(found.count < 2 || (keys[0][31] == 0xaa && keys[1][31] == 0xbb));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("os");
-    TCase *tests = tcase_create("os");
-    tcase_add_test(tests, the_backoff_doubles_up_to_its_maximum);
-    tcase_add_test(tests, jitter_stays_within_a_quarter_of_the_delay);
-    tcase_add_test(tests, the_rate_limit_allows_one_line_a_minute);
-    tcase_add_test(tests, times_are_converted);
-    tcase_add_loop_test(tests, password_and_token_are_the_first_line, 0,
-                        sizeof secrets / sizeof *secrets);
-    tcase_add_test(tests, long_password_is_read_whole_or_refused);
-    tcase_add_loop_test(tests, key_files_may_have_comments, 0,
-                        sizeof key_files / sizeof *key_files);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,10 +2,9 @@
 // Outages from a journal's lines. All times are seconds since 1970, and most queries end at 1000.
 #include "base/os/clock.h"
 #include "daemon/journal/outages.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <jansson.h>
-#include <stdlib.h>
 #include <string.h>
 
 static struct outages *outages;
@@ -119,7 +118,10 @@ static void tear_down(void)
     outages_free(outages);
 }
 
-START_TEST(outages_are_listed_newest_first_with_their_causes)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("outages");
+
+TEST(outages_are_listed_newest_first_with_their_causes)
 {
     ask_for_x(0, "expired", 900);
     hear(100, true, true);
@@ -137,9 +139,8 @@ START_TEST(outages_are_listed_newest_first_with_their_causes)
     ck_assert_pstr_eq(text(item("outages", 1), "cause"), "rebooted");
     ck_assert_int_eq(number(item("outages", 1), "absent"), 42);
 }
-END_TEST
 
-START_TEST(time_without_hearing_is_neither_up_nor_down)
+TEST(time_without_hearing_is_neither_up_nor_down)
 {
     ask_for_x(0, NULL, 0);
     hear(0, true, true);
@@ -154,9 +155,8 @@ START_TEST(time_without_hearing_is_neither_up_nor_down)
     expect_span(item("unknown", 1), 150, 250);
     ck_assert_ptr_null(item("unknown", 2));
 }
-END_TEST
 
-START_TEST(window_cuts_an_outage)
+TEST(window_cuts_an_outage)
 {
     ask_for_x(500, NULL, 0);
     hear(0, true, true);
@@ -165,26 +165,23 @@ START_TEST(window_cuts_an_outage)
     expect(1, 400, 100, 0);
     expect_span(item("outages", 0), 400, 600);
 }
-END_TEST
 
-START_TEST(name_without_lines_has_its_present_state)
+TEST(name_without_lines_has_its_present_state, .loops = 2)
 {
     ask_for_x(0, _i == 0 ? NULL : "lost", 50);
     hear(100, true, false);
     expect(_i, 900 * (1 - _i), 900 * _i, 0);
 }
-END_TEST
 
-START_TEST(outage_may_be_older_than_the_journal)
+TEST(outage_may_be_older_than_the_journal)
 {
     ask_for_x(0, NULL, 0);
     hear(100, true, false);
     add(300, JOURNAL_JOIN, "x", NAME_RETURNED);
     expect(1, 700, 200, 0);
 }
-END_TEST
 
-START_TEST(name_counts_only_while_it_is_known)
+TEST(name_counts_only_while_it_is_known)
 {
     ask_for_x(0, NULL, 0);
     hear(0, true, true);
@@ -193,9 +190,8 @@ START_TEST(name_counts_only_while_it_is_known)
     add(900, JOURNAL_JOIN, "x", NAME_NEW);
     expect(1, 100, 200, 700);
 }
-END_TEST
 
-START_TEST(wrong_clock_and_lost_lines_add_no_time)
+TEST(wrong_clock_and_lost_lines_add_no_time)
 {
     ask_for_x(0, NULL, 0);
     hear(100, true, true);
@@ -207,10 +203,9 @@ START_TEST(wrong_clock_and_lost_lines_add_no_time)
     hear(900, true, false);
     expect(1, 200, 100, 600);
 }
-END_TEST
 
 // The row has the absence that the agent knew, has it without an end, or has two later ones.
-START_TEST(returning_agent_copies_the_absences_of_the_row)
+TEST(returning_agent_copies_the_absences_of_the_row, .loops = 3)
 {
     ask_for_x(0, "lost", 700);
     hear(0, true, true);
@@ -225,10 +220,9 @@ START_TEST(returning_agent_copies_the_absences_of_the_row)
     expect_span(known, 100, _i == 0 ? 500 : 200);
     ck_assert_int_eq(json_is_true(json_object_get(known, "dropped")), _i > 0);
 }
-END_TEST
 
 // The first line is another agent's record, or a leave that release 0.7.0 has learned late.
-START_TEST(record_replaces_other_lines_about_its_absence)
+TEST(record_replaces_other_lines_about_its_absence, .loops = 2)
 {
     ask_for_x(0, NULL, 0);
     hear(0, true, true);
@@ -242,10 +236,9 @@ START_TEST(record_replaces_other_lines_about_its_absence)
     expect(1, 900, 100, 0);
     expect_span(item("outages", 0), 100, 400);
 }
-END_TEST
 
 // The clock is ahead for 3 s, later or at the start. Its time has come by now, or has not.
-START_TEST(clock_that_was_ahead_hides_no_later_outage)
+TEST(clock_that_was_ahead_hides_no_later_outage, .loops = 4)
 {
     const int64_t ahead = _i % 2 == 0 ? 900 : 90000;
     ask_for_x(0, NULL, 0);
@@ -260,7 +253,6 @@ START_TEST(clock_that_was_ahead_hides_no_later_outage)
     expect(1, 803, 100, 0);
     expect_span(item("outages", 0), 200, 300);
 }
-END_TEST
 
 // The agent has heard the name missing for 100 s, and the join is dated 700.
 static const struct {
@@ -283,7 +275,8 @@ static const struct {
 };
 
 // In both lists, for a plain name and one with an escape.
-START_TEST(closed_outage_has_the_length_of_its_record)
+TEST(closed_outage_has_the_length_of_its_record,
+     .loops = 4 * (int)(sizeof lengths / sizeof *lengths))
 {
     const int row = _i / 4;
     const bool is_grouped = _i % 2 != 0, is_plain = _i % 4 < 2;
@@ -312,9 +305,8 @@ START_TEST(closed_outage_has_the_length_of_its_record)
     ck_assert_int_eq(json_is_true(json_object_get(found, "dropped")), lengths[row].until == 0);
     ck_assert_int_le(strcmp(text(found, "from"), text(found, "until")), 0);
 }
-END_TEST
 
-START_TEST(ranking_is_by_count_and_then_by_time)
+TEST(ranking_is_by_count_and_then_by_time, .loops = 3)
 {
     static const char *const ranks[] = {"twice", "long", "brief", "steady"};
     outages =
@@ -334,10 +326,9 @@ START_TEST(ranking_is_by_count_and_then_by_time)
     ck_assert_ptr_null(item("names", 1));
     ck_assert_int_eq(has_more, _i < 2);
 }
-END_TEST
 
 // In the ranking, and alone.
-START_TEST(dropped_name_keeps_its_outages)
+TEST(dropped_name_keeps_its_outages, .loops = 2)
 {
     outages = outages_new(&(struct outage_query){0, 1000 * MS_PER_S, 0, 10,
                                                  _i == 0 ? OUTAGES_RANKING : OUTAGES_OF_SUBJECT});
@@ -360,7 +351,6 @@ START_TEST(dropped_name_keeps_its_outages)
     ck_assert(json_is_false(json_object_get(tally, "missing")));
     ck_assert_int_eq(number(page, "total"), _i == 0);
 }
-END_TEST
 
 // --- Groups --------------------------------------------------------------------------------------
 
@@ -412,7 +402,7 @@ static void expect_groups(int count)
     ck_assert_int_eq(number(page, "matches"), count);
 }
 
-START_TEST(site_is_one_group_beside_other_outages_and_its_straggler)
+TEST(site_is_one_group_beside_other_outages_and_its_straggler)
 {
     add_fleet(0, 10, "n1 n2 s1 s2 s3 s4 s5 s6");
     add_each(10, JOURNAL_LEAVE, "s6");
@@ -427,10 +417,9 @@ START_TEST(site_is_one_group_beside_other_outages_and_its_straggler)
     ck_assert_int_eq(number(json_object_get(item("outages", 2), "causes"), "rebooted"), 4);
     ck_assert(json_equal(json_object_get(page, "largest"), item("outages", 2)));
 }
-END_TEST
 
 // s4 is there, is installed later, or has been dropped before.
-START_TEST(site_is_named_only_if_nobody_was_left_there)
+TEST(site_is_named_only_if_nobody_was_left_there, .loops = 3)
 {
     add_fleet(0, 10, _i == 2 ? "s1 s2 s3" : "s1 s2 s3 s4");
     if (_i == 2) {
@@ -448,9 +437,8 @@ START_TEST(site_is_named_only_if_nobody_was_left_there)
     ck_assert_pstr_eq(text(item("outages", 1), "end"), _i == 2 ? "unknown" : NULL);
     ck_assert(json_is_null(json_object_get(page, "largest")));
 }
-END_TEST
 
-START_TEST(largest_trait_of_that_time_wins)
+TEST(largest_trait_of_that_time_wins)
 {
     add_fleet(0, 10, "n1 n2 n3 n4");
     more = "{\"tags\":{\"cause\":\"network\",\"rack\":\"}\",\"site\":\"old\"}}";
@@ -463,9 +451,8 @@ START_TEST(largest_trait_of_that_time_wins)
     expect_group(item("outages", 0), 1000, 2300, "old:4", 4);
     ck_assert_uint_eq(json_object_size(json_object_get(item("outages", 0), "causes")), 0);
 }
-END_TEST
 
-START_TEST(site_that_dwindles_is_no_group)
+TEST(site_that_dwindles_is_no_group)
 {
     add_fleet(0, 10, "s1 s2 s3");
     add_each(1000, JOURNAL_LEAVE, "s1");
@@ -474,9 +461,8 @@ START_TEST(site_that_dwindles_is_no_group)
     expect_group(item("outages", 0), 2000, 0, "s2", 2);
     ck_assert_int_eq(number(item("outages", 0), "missing"), 2);
 }
-END_TEST
 
-START_TEST(name_that_keeps_leaving_is_one_group_and_pages_follow_each_other)
+TEST(name_that_keeps_leaving_is_one_group_and_pages_follow_each_other, .loops = 3)
 {
     add_fleet((size_t)_i, 1, "a1 b1");
     add_each(500, JOURNAL_JOIN, "b1");
@@ -490,38 +476,4 @@ START_TEST(name_that_keeps_leaving_is_one_group_and_pages_follow_each_other)
     ck_assert_int_eq(number(item("outages", 0), "count"), spans[_i][2]);
     ck_assert_int_eq(json_is_true(json_object_get(item("outages", 0), "earlier")), _i == 2);
     ck_assert_int_eq(has_more, _i < 2);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("outages");
-    TCase *tests = tcase_create("outages");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, outages_are_listed_newest_first_with_their_causes);
-    tcase_add_test(tests, time_without_hearing_is_neither_up_nor_down);
-    tcase_add_test(tests, window_cuts_an_outage);
-    tcase_add_loop_test(tests, name_without_lines_has_its_present_state, 0, 2);
-    tcase_add_test(tests, outage_may_be_older_than_the_journal);
-    tcase_add_test(tests, name_counts_only_while_it_is_known);
-    tcase_add_test(tests, wrong_clock_and_lost_lines_add_no_time);
-    tcase_add_loop_test(tests, returning_agent_copies_the_absences_of_the_row, 0, 3);
-    tcase_add_loop_test(tests, record_replaces_other_lines_about_its_absence, 0, 2);
-    tcase_add_loop_test(tests, clock_that_was_ahead_hides_no_later_outage, 0, 4);
-    tcase_add_loop_test(tests, closed_outage_has_the_length_of_its_record, 0,
-                        4 * (int)(sizeof lengths / sizeof *lengths));
-    tcase_add_loop_test(tests, ranking_is_by_count_and_then_by_time, 0, 3);
-    tcase_add_loop_test(tests, dropped_name_keeps_its_outages, 0, 2);
-    tcase_add_test(tests, site_is_one_group_beside_other_outages_and_its_straggler);
-    tcase_add_loop_test(tests, site_is_named_only_if_nobody_was_left_there, 0, 3);
-    tcase_add_test(tests, largest_trait_of_that_time_wins);
-    tcase_add_test(tests, site_that_dwindles_is_no_group);
-    tcase_add_loop_test(tests, name_that_keeps_leaving_is_one_group_and_pages_follow_each_other, 0,
-                        3);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

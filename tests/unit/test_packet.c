@@ -3,10 +3,9 @@
 // node takes part.
 #include "asyncactor/actor.h"
 #include "asyncactor/transport.h"
+#include "harness/test.h"
 #include "lib/link/packet.h"
 
-#include <check.h>
-#include <stdlib.h>
 #include <string.h>
 
 // --- A transport that is never up ----------------------------------------------------------------
@@ -129,11 +128,14 @@ static void teardown(void)
 
 // --- The tests -----------------------------------------------------------------------------------
 
+FIXTURE(.set_up = setup, .tear_down = teardown);
+CASE("packet");
+
 #define NAME_OF_64 "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
 // A map of four with its keys and `ping` takes 28 bytes, five names of 64 two more each, which
 // leaves 453 - 358 = 95; a text's head is two of them.
-START_TEST(a_value_that_cannot_fit_is_refused_with_the_sum)
+TEST(a_value_that_cannot_fit_is_refused_with_the_sum)
 {
     char value[128] = "\"";
     memset(value + 1, 'x', 94);
@@ -150,9 +152,8 @@ START_TEST(a_value_that_cannot_fit_is_refused_with_the_sum)
     actor_free(actor);
     actor_link_free(node);
 }
-END_TEST
 
-START_TEST(a_new_value_that_cannot_fit_leaves_the_old_one)
+TEST(a_new_value_that_cannot_fit_leaves_the_old_one)
 {
     char value[128] = "\"";
     memset(value + 1, 'x', 110);
@@ -165,9 +166,8 @@ START_TEST(a_new_value_that_cannot_fit_leaves_the_old_one)
     actor_free(actor);
     actor_link_free(node);
 }
-END_TEST
 
-START_TEST(a_name_that_cannot_fit_is_refused)
+TEST(a_name_that_cannot_fit_is_refused)
 {
     room = 200;
     ck_assert_ptr_null(open_link(NAME_OF_64, "never://h"));
@@ -175,9 +175,8 @@ START_TEST(a_name_that_cannot_fit_is_refused)
     ck_assert_ptr_nonnull(strstr(actor_config_why(config), "shorten the name"));
     actor_link_free(node);
 }
-END_TEST
 
-START_TEST(an_option_that_a_transport_has_not_is_refused)
+TEST(an_option_that_a_transport_has_not_is_refused)
 {
     ck_assert_ptr_null(open_link("a", "never://h?ttl=3&iface=eth0"));
     ck_assert_str_eq(opened.options[0].key, "ttl");
@@ -187,9 +186,8 @@ START_TEST(an_option_that_a_transport_has_not_is_refused)
     ck_assert_str_eq(open_link("a", "never://h?ttl=3&mtu=9"),
                      "URL never: unknown option mtu; allowed: iface ttl");
 }
-END_TEST
 
-START_TEST(an_encoding_that_a_build_has_not_is_refused)
+TEST(an_encoding_that_a_build_has_not_is_refused)
 {
     never.encoding = ACTOR_TRANSPORT_MSGPACK;
     const char *why = open_link("a", "never://h");
@@ -202,23 +200,4 @@ START_TEST(an_encoding_that_a_build_has_not_is_refused)
     } else {
         ck_assert_ptr_nonnull(strstr(why, "no MessagePack"));
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("packet");
-    TCase *tests = tcase_create("packet");
-    tcase_add_checked_fixture(tests, setup, teardown);
-    tcase_add_test(tests, a_value_that_cannot_fit_is_refused_with_the_sum);
-    tcase_add_test(tests, a_new_value_that_cannot_fit_leaves_the_old_one);
-    tcase_add_test(tests, a_name_that_cannot_fit_is_refused);
-    tcase_add_test(tests, an_option_that_a_transport_has_not_is_refused);
-    tcase_add_test(tests, an_encoding_that_a_build_has_not_is_refused);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
