@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Parameters: their bounds, and which of two sets stands (V1).
-#include <check.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "core/wire/codec.h"
+#include "harness/test.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 #define MS (NS_PER_S / 1000)
 
-START_TEST(the_defaults_are_those_of_the_paper)
+CASE("params");
+
+TEST(the_defaults_are_those_of_the_paper)
 {
     const struct params *p = &params_default;
     ck_assert_int_eq(p->version, 0);
@@ -21,7 +22,6 @@ START_TEST(the_defaults_are_those_of_the_paper)
     ck_assert(!p->force_in);
     ck_assert_ptr_null(params_validate(p));
 }
-END_TEST
 
 // --- Bounds ------------------------------------------------------------------------------------
 
@@ -69,7 +69,7 @@ static const struct {
     {FIELD_N_HOSTS, 1, 1000000, "n_hosts must be 1 to 1000000"},
 };
 
-START_TEST(each_number_has_its_bounds)
+TEST(each_number_has_its_bounds, .loops = COUNT(bounds))
 {
     struct params low = with(bounds[_i].field, bounds[_i].low);
     struct params high = with(bounds[_i].field, bounds[_i].high);
@@ -80,17 +80,15 @@ START_TEST(each_number_has_its_bounds)
     ck_assert_pstr_eq(params_validate(&below), bounds[_i].allowed);
     ck_assert_pstr_eq(params_validate(&above), bounds[_i].allowed);
 }
-END_TEST
 
-START_TEST(all_nodes_are_minus_1_and_no_other_number_below_1)
+TEST(all_nodes_are_minus_1_and_no_other_number_below_1)
 {
     struct params all = with(FIELD_NODES, -1), fewer = with(FIELD_NODES, -2);
     ck_assert_ptr_null(params_validate(&all));
     ck_assert_ptr_nonnull(params_validate(&fewer));
 }
-END_TEST
 
-START_TEST(a_cycle_holds_three_gaps)
+TEST(a_cycle_holds_three_gaps)
 {
     struct params p = params_default;
     p.cycle_ns = 3 * p.gap_ns;
@@ -98,11 +96,10 @@ START_TEST(a_cycle_holds_three_gaps)
     p.cycle_ns--;
     ck_assert_pstr_eq(params_validate(&p), "cycle must be at least 3 gap");
 }
-END_TEST
 
 // --- V1: which set stands ----------------------------------------------------------------------
 
-START_TEST(v1_the_higher_version_stands_whatever_is_in_it)
+TEST(v1_the_higher_version_stands_whatever_is_in_it)
 {
     // 0.1 has the longer float, and so the higher encoding.
     struct params low = with(FIELD_CYCLE, 100 * MS), high = with(FIELD_CYCLE, 86400 * NS_PER_S);
@@ -111,7 +108,6 @@ START_TEST(v1_the_higher_version_stands_whatever_is_in_it)
     ck_assert_int_gt(params_compare(&high, &low), 0);
     ck_assert_int_lt(params_compare(&low, &high), 0);
 }
-END_TEST
 
 // Numbers whose encodings are of each length: floats of 2, 4 and 8 bytes, integers of 1, 2, 3, 5.
 static const int64_t cycles_ns[] = {100 * MS,         1500 * MS,        2000 * MS,       10001 * MS,
@@ -156,7 +152,7 @@ static int sign(int number)
     return (number > 0) - (number < 0);
 }
 
-START_TEST(v1_at_equal_versions_the_higher_encoding_stands)
+TEST(v1_at_equal_versions_the_higher_encoding_stands)
 {
     static struct encoded sets[SETS];
     for (size_t i = 0; i < SETS; i++) {
@@ -171,7 +167,6 @@ START_TEST(v1_at_equal_versions_the_higher_encoding_stands)
         }
     }
 }
-END_TEST
 
 static const struct {
     double seconds;
@@ -183,15 +178,14 @@ static const struct {
     {10.001, 8}, {1.0009765625, 2}, {1.00048828125, 4}, {86400.0001, 8},
 };
 
-START_TEST(a_number_of_seconds_has_its_shortest_float)
+TEST(a_number_of_seconds_has_its_shortest_float, .loops = COUNT(floats))
 {
     ck_assert_int_eq(params_float_bytes(floats[_i].seconds), floats[_i].bytes);
 }
-END_TEST
 
 // --- What follows from them --------------------------------------------------------------------
 
-START_TEST(a_ring_has_2_to_64_places)
+TEST(a_ring_has_2_to_64_places)
 {
     static const int places[][2] = {{-1, 64}, {1, 2}, {2, 2}, {3, 3}, {64, 64}};
     for (size_t i = 0; i < COUNT(places); i++) {
@@ -199,31 +193,8 @@ START_TEST(a_ring_has_2_to_64_places)
         ck_assert_int_eq(params_ring_size(&p), places[i][1]);
     }
 }
-END_TEST
 
-START_TEST(the_slack_is_a_20th_of_the_gap_and_a_1000th_of_the_cycle)
+TEST(the_slack_is_a_20th_of_the_gap_and_a_1000th_of_the_cycle)
 {
     ck_assert_int_eq(params_slack_ns(&params_default), 75 * MS + 10 * MS);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("params");
-    TCase *tests = tcase_create("params");
-    tcase_add_test(tests, the_defaults_are_those_of_the_paper);
-    tcase_add_loop_test(tests, each_number_has_its_bounds, 0, COUNT(bounds));
-    tcase_add_test(tests, all_nodes_are_minus_1_and_no_other_number_below_1);
-    tcase_add_test(tests, a_cycle_holds_three_gaps);
-    tcase_add_test(tests, v1_the_higher_version_stands_whatever_is_in_it);
-    tcase_add_test(tests, v1_at_equal_versions_the_higher_encoding_stands);
-    tcase_add_loop_test(tests, a_number_of_seconds_has_its_shortest_float, 0, COUNT(floats));
-    tcase_add_test(tests, a_ring_has_2_to_64_places);
-    tcase_add_test(tests, the_slack_is_a_20th_of_the_gap_and_a_1000th_of_the_cycle);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The parameters on the wire (V1): which set stands, who answers an older one and when, and what
 // follows from a new one at once. This node has version 5; in "> vers 5" it is shown.
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
-#include <stdlib.h>
 #include <string.h>
+
+#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
 
 static struct script *s;
 static struct params mine; // of the start
@@ -61,6 +62,9 @@ static void hear_set(int64_t version, int cycle_s)
 
 // --- Which set stands --------------------------------------------------------------------------
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("V1: which set stands");
+
 static const struct {
     int64_t version;
     int cycle_s;
@@ -73,16 +77,15 @@ static const struct {
     {5, 9, "5.000   V1: y\n5.750 > vers 5\n"},
 };
 
-START_TEST(v1_the_higher_set_stands)
+TEST(v1_the_higher_set_stands, .loops = COUNT(sets))
 {
     on_ring("a m b");
     hear_set(sets[_i].version, sets[_i].cycle_s);
     at(s, 9);
     expect(s, sets[_i].outcome);
 }
-END_TEST
 
-START_TEST(v1_what_was_taken_is_mine_from_then_on)
+TEST(v1_what_was_taken_is_mine_from_then_on)
 {
     on_ring("a m b");
     hear_set(6, 9);
@@ -92,9 +95,8 @@ START_TEST(v1_what_was_taken_is_mine_from_then_on)
               "5.000   V1: y\n"
               "5.750 > vers 6\n");
 }
-END_TEST
 
-START_TEST(v1_a_locked_node_refuses_and_says_so)
+TEST(v1_a_locked_node_refuses_and_says_so)
 {
     script_config(s)->locked = true;
     on_ring("a m b");
@@ -105,9 +107,8 @@ START_TEST(v1_a_locked_node_refuses_and_says_so)
     hear_set(6, 8);
     expect(s, "9.000 ! new parameters, while ours are locked\n");
 }
-END_TEST
 
-START_TEST(v1_a_locked_node_answers_an_older_set)
+TEST(v1_a_locked_node_answers_an_older_set)
 {
     script_config(s)->locked = true;
     on_ring("a m b");
@@ -116,9 +117,10 @@ START_TEST(v1_a_locked_node_answers_an_older_set)
     expect(s, "5.000   V1: y\n"
               "5.750 > vers 5\n");
 }
-END_TEST
 
 // --- Who takes over whose --------------------------------------------------------------------
+
+CASE("V1: who takes over whose");
 
 static void alone(void)
 {
@@ -150,7 +152,7 @@ static const struct {
     {in_a_group, USE_GROUP, false, true}, // two groups
 };
 
-START_TEST(v1_of_equal_versions_the_one_in_use_stands)
+TEST(v1_of_equal_versions_the_one_in_use_stands, .loops = COUNT(meetings))
 {
     struct params lower = set_of(5, 9), greater = set_of(5, 11);
     for (int i = 0; i < 2; i++) {
@@ -162,27 +164,24 @@ START_TEST(v1_of_equal_versions_the_one_in_use_stands)
         set_up();
     }
 }
-END_TEST
 
-START_TEST(v1_a_higher_version_stands_whoever_has_it)
+TEST(v1_a_higher_version_stands_whoever_has_it)
 {
     struct params higher = set_of(6, 9);
     in_a_group();
     hear_used(s, "y", &higher, USE_NONE);
     expect(s, "5.000 setup 6 by y\n");
 }
-END_TEST
 
-START_TEST(v1_a_python_set_is_that_of_a_lone_node)
+TEST(v1_a_python_set_is_that_of_a_lone_node, .loops = 2)
 {
     struct params lower = set_of(5, 9), greater = set_of(5, 11);
     (_i == 0 ? listening : in_a_group)();
     hear_python_set(s, "p", _i == 0 ? &lower : &greater);
     ck_assert_int_eq(strstr(transcript(s), "setup 5 by p") != NULL, _i == 0);
 }
-END_TEST
 
-START_TEST(v1_a_node_tells_who_runs_by_its_set)
+TEST(v1_a_node_tells_who_runs_by_its_set)
 {
     struct params own = mine;
     at(s, 1);
@@ -196,9 +195,8 @@ START_TEST(v1_a_node_tells_who_runs_by_its_set)
     hear_set(4, 9);
     ck_assert_int_eq(sent_use(s), USE_GROUP);
 }
-END_TEST
 
-START_TEST(v1_a_newcomer_that_has_the_group_s_set_is_of_the_group)
+TEST(v1_a_newcomer_that_has_the_group_s_set_is_of_the_group)
 {
     struct params own = mine, greater = set_of(5, 11);
     listening();
@@ -206,9 +204,8 @@ START_TEST(v1_a_newcomer_that_has_the_group_s_set_is_of_the_group)
     hear_used(s, "y", &greater, USE_LONE);
     expect(s, "1.000   V1: y\n");
 }
-END_TEST
 
-START_TEST(v1_a_set_that_is_taken_over_is_told_on)
+TEST(v1_a_set_that_is_taken_over_is_told_on)
 {
     struct params lower = set_of(5, 9);
     listening();
@@ -219,10 +216,9 @@ START_TEST(v1_a_set_that_is_taken_over_is_told_on)
               "1.750 > vers 5\n");
     ck_assert_int_eq(sent_use(s), USE_GROUP);
 }
-END_TEST
 
 // Whoever was there may have heard neither: the two have met since.
-START_TEST(v1_a_newcomer_that_heard_a_turn_and_no_set_tells_its_own_again)
+TEST(v1_a_newcomer_that_heard_a_turn_and_no_set_tells_its_own_again, .loops = 2)
 {
     listening();
     if (_i == 0) {
@@ -233,10 +229,9 @@ START_TEST(v1_a_newcomer_that_heard_a_turn_and_no_set_tells_its_own_again)
     hear_ping(s, 0, "a b");
     expect(s, _i == 0 ? "2.600   J1: a\n" : "2.600   J1: a\n2.600 > vers 5\n");
 }
-END_TEST
 
 // a has the same set as m, or another, and takes the first turn.
-START_TEST(v1_a_set_is_in_use_when_one_that_has_it_takes_a_turn)
+TEST(v1_a_set_is_in_use_when_one_that_has_it_takes_a_turn, .loops = 2)
 {
     struct params same = mine, greater = set_of(5, 11), other = set_of(5, 9);
     listening();
@@ -247,10 +242,9 @@ START_TEST(v1_a_set_is_in_use_when_one_that_has_it_takes_a_turn)
     hear_used(s, "y", &greater, USE_LONE);
     ck_assert_int_eq(strstr(transcript(s), "setup 5 by y") != NULL, _i == 1);
 }
-END_TEST
 
 // A newcomer with the same set tells a lone one nothing.
-START_TEST(v1_the_word_of_a_newcomer_is_no_answer)
+TEST(v1_the_word_of_a_newcomer_is_no_answer)
 {
     struct params own = mine;
     on_ring("a m b");
@@ -261,9 +255,10 @@ START_TEST(v1_the_word_of_a_newcomer_is_no_answer)
     expect(s, "5.000   V1: y\n"
               "5.750 > vers 5\n");
 }
-END_TEST
 
 // --- Who answers an older set ------------------------------------------------------------------
+
+CASE("V1: who answers an older set");
 
 static const struct {
     const char *ring, *answer;
@@ -274,7 +269,7 @@ static const struct {
     {"a b", "6.125 > vers 5\n"},     // after the ring
 };
 
-START_TEST(v1_one_after_the_other_answers_an_older_set)
+TEST(v1_one_after_the_other_answers_an_older_set, .loops = COUNT(staggers))
 {
     on_ring(staggers[_i].ring);
     hear_set(4, 9);
@@ -282,11 +277,10 @@ START_TEST(v1_one_after_the_other_answers_an_older_set)
     at(s, 9);
     expect(s, staggers[_i].answer);
 }
-END_TEST
 
 static const double leading[] = {5, 7}; // pending, tagged
 
-START_TEST(v1_the_holder_answers_at_once)
+TEST(v1_the_holder_answers_at_once, .loops = COUNT(leading))
 {
     at(s, 1);
     link_up(s);
@@ -296,9 +290,8 @@ START_TEST(v1_the_holder_answers_at_once)
     at(s, leading[_i] + 0.01);
     expect(s, _i == 0 ? "5.000   V1: y\n5.000 > vers 5\n" : "7.000   V1: y\n7.000 > vers 5\n");
 }
-END_TEST
 
-START_TEST(v1_the_holder_answers_at_once_beside_the_next_turn)
+TEST(v1_the_holder_answers_at_once_beside_the_next_turn)
 {
     on_ring("a b m");
     at(s, 19.1);
@@ -308,9 +301,8 @@ START_TEST(v1_the_holder_answers_at_once_beside_the_next_turn)
     expect(s, "19.100   V1: y\n"
               "19.100 > vers 5\n");
 }
-END_TEST
 
-START_TEST(v1_whoever_hears_the_answer_is_silent)
+TEST(v1_whoever_hears_the_answer_is_silent)
 {
     on_ring("a m b");
     hear_set(4, 9);
@@ -319,9 +311,8 @@ START_TEST(v1_whoever_hears_the_answer_is_silent)
     at(s, 9);
     expect(s, "5.000   V1: y\n");
 }
-END_TEST
 
-START_TEST(v1_a_higher_set_makes_the_answer_void)
+TEST(v1_a_higher_set_makes_the_answer_void)
 {
     on_ring("a m b");
     hear_set(4, 9);
@@ -331,9 +322,8 @@ START_TEST(v1_a_higher_set_makes_the_answer_void)
     expect(s, "5.000   V1: y\n"
               "5.700 setup 6 by y\n");
 }
-END_TEST
 
-START_TEST(v1_older_sets_are_answered_at_most_once_in_two_gap)
+TEST(v1_older_sets_are_answered_at_most_once_in_two_gap)
 {
     on_ring("a m b");
     hear_set(4, 9);
@@ -349,9 +339,8 @@ START_TEST(v1_older_sets_are_answered_at_most_once_in_two_gap)
     at(s, 11);
     expect(s, "8.750 > vers 5\n");
 }
-END_TEST
 
-START_TEST(v1_a_listening_node_answers_nobody)
+TEST(v1_a_listening_node_answers_nobody)
 {
     listening();
     hear_set(4, 9);
@@ -359,9 +348,8 @@ START_TEST(v1_a_listening_node_answers_nobody)
     expect(s, "1.000   V1: y\n"
               "2.500 > vers asks\n"); // J1
 }
-END_TEST
 
-START_TEST(v1_a_disabled_node_answers_nobody)
+TEST(v1_a_disabled_node_answers_nobody)
 {
     on_ring("a m b");
     enable(s, false);
@@ -370,11 +358,12 @@ START_TEST(v1_a_disabled_node_answers_nobody)
     at(s, 9);
     expect(s, "5.000   V1: y\n");
 }
-END_TEST
 
 // --- What follows from a new set ---------------------------------------------------------------
 
-START_TEST(v1_the_deadline_moves_at_once)
+CASE("V1: what follows from a new set");
+
+TEST(v1_the_deadline_moves_at_once)
 {
     on_ring("a b m"); // to speak at 10.5
     hear_set(6, 8);
@@ -382,9 +371,8 @@ START_TEST(v1_the_deadline_moves_at_once)
     expect(s, "5.000 setup 6 by y\n"
               "8.500 > ping m a b\n");
 }
-END_TEST
 
-START_TEST(v1_a_turn_that_is_overdue_by_the_new_set_begins_at_once)
+TEST(v1_a_turn_that_is_overdue_by_the_new_set_begins_at_once)
 {
     on_ring("a b m");
     at(s, 9);
@@ -392,10 +380,9 @@ START_TEST(v1_a_turn_that_is_overdue_by_the_new_set_begins_at_once)
     expect(s, "9.000 setup 6 by y\n"
               "9.000 > ping m a b\n");
 }
-END_TEST
 
 // m speaks at 10.5, and a new cycle would have it speak again before that turn stands.
-START_TEST(v1_a_turn_that_pends_is_not_overtaken_by_a_shorter_cycle)
+TEST(v1_a_turn_that_pends_is_not_overtaken_by_a_shorter_cycle)
 {
     struct params shorter = set_of(6, 1);
     shorter.gap_ns = NS_PER_S / 10;
@@ -408,9 +395,8 @@ START_TEST(v1_a_turn_that_pends_is_not_overtaken_by_a_shorter_cycle)
               "12.000 slot -: m a b\n"
               "12.000 > ping m a\n");
 }
-END_TEST
 
-START_TEST(v1_the_ring_is_cut_at_once)
+TEST(v1_the_ring_is_cut_at_once)
 {
     struct params smaller = set_of(6, 10);
     smaller.nodes = 2;
@@ -421,10 +407,9 @@ START_TEST(v1_the_ring_is_cut_at_once)
     at(s, 9);
     expect(s, ""); // m is an outsider now
 }
-END_TEST
 
 // F2: and the one that it may become again, when a's next turn crosses x's.
-START_TEST(v1_the_ring_before_is_cut_as_well)
+TEST(v1_the_ring_before_is_cut_as_well)
 {
     struct params smaller = set_of(6, 10);
     smaller.nodes = 2;
@@ -437,7 +422,6 @@ START_TEST(v1_the_ring_before_is_cut_as_well)
     at(s, 13);
     expect_line(s, "slot b: b a full");
 }
-END_TEST
 
 static const struct {
     int cycle_s;
@@ -447,7 +431,7 @@ static const struct {
     {12, "20.415 untag end\n"}, // as it was reported
 };
 
-START_TEST(v1_a_shorter_cycle_shortens_the_tag_that_runs)
+TEST(v1_a_shorter_cycle_shortens_the_tag_that_runs, .loops = COUNT(tags))
 {
     on_ring("a b m");
     at(s, 13);
@@ -456,9 +440,8 @@ START_TEST(v1_a_shorter_cycle_shortens_the_tag_that_runs)
     at(s, 21);
     expect(s, tags[_i].end);
 }
-END_TEST
 
-START_TEST(v1_a_tag_to_come_follows_the_new_cycle)
+TEST(v1_a_tag_to_come_follows_the_new_cycle)
 {
     at(s, 1);
     link_up(s);
@@ -469,11 +452,12 @@ START_TEST(v1_a_tag_to_come_follows_the_new_cycle)
     expect(s, "6.250 tag slot=1 until=12.667\n"
               "6.250 slot m: m\n");
 }
-END_TEST
 
 // --- A set of the host's -----------------------------------------------------------------------
 
-START_TEST(v1_a_set_of_my_own_is_sent)
+CASE("V1: a set of the host's");
+
+TEST(v1_a_set_of_my_own_is_sent)
 {
     struct params own = set_of(6, 9);
     on_ring("a m b");
@@ -481,9 +465,8 @@ START_TEST(v1_a_set_of_my_own_is_sent)
     expect(s, "5.000 setup 6 by m\n"
               "5.000 > vers 6\n");
 }
-END_TEST
 
-START_TEST(v1_a_locked_node_takes_its_own_set)
+TEST(v1_a_locked_node_takes_its_own_set)
 {
     struct params own = set_of(6, 9);
     script_config(s)->locked = true;
@@ -492,9 +475,8 @@ START_TEST(v1_a_locked_node_takes_its_own_set)
     expect(s, "5.000 setup 6 by m\n"
               "5.000 > vers 6\n");
 }
-END_TEST
 
-START_TEST(v1_a_disabled_node_keeps_its_own_set_to_itself)
+TEST(v1_a_disabled_node_keeps_its_own_set_to_itself)
 {
     struct params own = set_of(6, 9);
     on_ring("a m b");
@@ -504,9 +486,8 @@ START_TEST(v1_a_disabled_node_keeps_its_own_set_to_itself)
     at(s, 9);
     expect(s, "5.000 setup 6 by m\n");
 }
-END_TEST
 
-START_TEST(v1_without_a_link_a_set_is_said_when_it_is_up)
+TEST(v1_without_a_link_a_set_is_said_when_it_is_up)
 {
     struct params own = set_of(6, 9);
     on_ring("a m b");
@@ -517,90 +498,4 @@ START_TEST(v1_without_a_link_a_set_is_said_when_it_is_up)
     expect(s, "5.000 > init\n"
               "5.000 > vers 6\n"
               "5.000   J1\n");
-}
-END_TEST
-
-// --- The suite ----------------------------------------------------------------------------------
-
-#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_which_set_stands(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "V1: which set stands");
-    tcase_add_loop_test(tcase, v1_the_higher_set_stands, 0, COUNT(sets));
-    tcase_add_test(tcase, v1_what_was_taken_is_mine_from_then_on);
-    tcase_add_test(tcase, v1_a_locked_node_refuses_and_says_so);
-    tcase_add_test(tcase, v1_a_locked_node_answers_an_older_set);
-}
-
-static void add_who_takes_over_whose(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "V1: who takes over whose");
-    tcase_add_loop_test(tcase, v1_of_equal_versions_the_one_in_use_stands, 0, COUNT(meetings));
-    tcase_add_test(tcase, v1_a_higher_version_stands_whoever_has_it);
-    tcase_add_loop_test(tcase, v1_a_python_set_is_that_of_a_lone_node, 0, 2);
-    tcase_add_test(tcase, v1_a_node_tells_who_runs_by_its_set);
-    tcase_add_test(tcase, v1_a_newcomer_that_has_the_group_s_set_is_of_the_group);
-    tcase_add_test(tcase, v1_a_set_that_is_taken_over_is_told_on);
-    tcase_add_loop_test(tcase, v1_a_newcomer_that_heard_a_turn_and_no_set_tells_its_own_again, 0,
-                        2);
-    tcase_add_loop_test(tcase, v1_a_set_is_in_use_when_one_that_has_it_takes_a_turn, 0, 2);
-    tcase_add_test(tcase, v1_the_word_of_a_newcomer_is_no_answer);
-}
-
-static void add_who_answers_an_older_set(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "V1: who answers an older set");
-    tcase_add_loop_test(tcase, v1_one_after_the_other_answers_an_older_set, 0, COUNT(staggers));
-    tcase_add_loop_test(tcase, v1_the_holder_answers_at_once, 0, COUNT(leading));
-    tcase_add_test(tcase, v1_the_holder_answers_at_once_beside_the_next_turn);
-    tcase_add_test(tcase, v1_whoever_hears_the_answer_is_silent);
-    tcase_add_test(tcase, v1_a_higher_set_makes_the_answer_void);
-    tcase_add_test(tcase, v1_older_sets_are_answered_at_most_once_in_two_gap);
-    tcase_add_test(tcase, v1_a_listening_node_answers_nobody);
-    tcase_add_test(tcase, v1_a_disabled_node_answers_nobody);
-}
-
-static void add_what_follows_from_a_new_set(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "V1: what follows from a new set");
-    tcase_add_test(tcase, v1_the_deadline_moves_at_once);
-    tcase_add_test(tcase, v1_a_turn_that_is_overdue_by_the_new_set_begins_at_once);
-    tcase_add_test(tcase, v1_a_turn_that_pends_is_not_overtaken_by_a_shorter_cycle);
-    tcase_add_test(tcase, v1_the_ring_is_cut_at_once);
-    tcase_add_test(tcase, v1_the_ring_before_is_cut_as_well);
-    tcase_add_loop_test(tcase, v1_a_shorter_cycle_shortens_the_tag_that_runs, 0, COUNT(tags));
-    tcase_add_test(tcase, v1_a_tag_to_come_follows_the_new_cycle);
-}
-
-static void add_a_set_of_the_host_s(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "V1: a set of the host's");
-    tcase_add_test(tcase, v1_a_set_of_my_own_is_sent);
-    tcase_add_test(tcase, v1_a_locked_node_takes_its_own_set);
-    tcase_add_test(tcase, v1_a_disabled_node_keeps_its_own_set_to_itself);
-    tcase_add_test(tcase, v1_without_a_link_a_set_is_said_when_it_is_up);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("setup");
-    add_which_set_stands(suite);
-    add_who_takes_over_whose(suite);
-    add_who_answers_an_older_set(suite);
-    add_what_follows_from_a_new_set(suite);
-    add_a_set_of_the_host_s(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MIT
 // What an operator reads of parameters: those that differ alone, with their units.
-#include <check.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "harness/test.h"
 #include "lib/group/explain.h"
 
 static const struct params slow = {
@@ -16,7 +15,9 @@ static const struct params slow = {
     .force_in = true,
 };
 
-START_TEST(what_differs_is_named_with_its_unit)
+CASE("params_text");
+
+TEST(what_differs_is_named_with_its_unit)
 {
     struct params one = params_default;
     char text[EXPLAIN_PARAMS_MAX];
@@ -29,9 +30,8 @@ START_TEST(what_differs_is_named_with_its_unit)
     ck_assert_str_eq(text, "cycle 600 s, gap 0.25 s, nodes -1, splits 64, n_hosts 1000000, "
                            "force_in true");
 }
-END_TEST
 
-START_TEST(a_version_is_no_difference)
+TEST(a_version_is_no_difference)
 {
     struct params other = params_default;
     char text[EXPLAIN_PARAMS_MAX] = "x";
@@ -39,9 +39,8 @@ START_TEST(a_version_is_no_difference)
     explain_params(&params_default, &other, text);
     ck_assert_str_eq(text, "");
 }
-END_TEST
 
-START_TEST(the_longest_numbers_fit)
+TEST(the_longest_numbers_fit)
 {
     struct params most = slow;
     char text[EXPLAIN_PARAMS_MAX];
@@ -52,20 +51,4 @@ START_TEST(the_longest_numbers_fit)
     explain_params(&most, &other, text);
     ck_assert_uint_lt(strlen(text), EXPLAIN_PARAMS_MAX - 1);
     ck_assert_ptr_nonnull(strstr(text, "force_in false"));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("params_text");
-    TCase *tests = tcase_create("params_text");
-    tcase_add_test(tests, what_differs_is_named_with_its_unit);
-    tcase_add_test(tests, a_version_is_no_difference);
-    tcase_add_test(tests, the_longest_numbers_fit);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
