@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: MIT
 // When a leader hands over for its runners, and to whom (L10).
+#include "harness/test.h"
 #include "service/rules/placer.h"
 
-#include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define S INT64_C(1000000000)
@@ -76,7 +75,10 @@ static void reset(void)
     now_ns = 100 * S;
 }
 
-START_TEST(a_leader_without_a_runner_chooses_the_best_standby)
+FIXTURE(.set_up = reset);
+CASE("L10: runners");
+
+TEST(a_leader_without_a_runner_chooses_the_best_standby)
 {
     lead_with(0);
     ck_assert_str_eq(successor(), "");
@@ -93,18 +95,16 @@ START_TEST(a_leader_without_a_runner_chooses_the_best_standby)
     now_ns += 1000 * S;
     ck_assert_str_eq(successor(), "");
 }
-END_TEST
 
-START_TEST(leader_does_not_wait_if_the_standby_has_long_had_its_runner)
+TEST(leader_does_not_wait_if_the_standby_has_long_had_its_runner)
 {
     lead_with(0);
     STEP(PLACER_ANNOUNCEMENT, .node = "b",
          .announcement = {.count = 1, .for_ms = 1000, .is_settled = true});
     ck_assert_str_eq(successor(), "b");
 }
-END_TEST
 
-START_TEST(crash_after_a_long_run_starts_the_backoff)
+TEST(crash_after_a_long_run_starts_the_backoff)
 {
     lead_with(1);
     now_ns += 12 * S;
@@ -114,9 +114,8 @@ START_TEST(crash_after_a_long_run_starts_the_backoff)
     ck_assert_int_eq(placement->self->backoff_end_ns, now_ns + 10 * S);
     ck_assert(!may_preempt());
 }
-END_TEST
 
-START_TEST(stopping_leader_chooses_a_standby_with_a_runner)
+TEST(stopping_leader_chooses_a_standby_with_a_runner)
 {
     lead_with(1);
     hear("idle", 0, 9, 0);
@@ -125,9 +124,8 @@ START_TEST(stopping_leader_chooses_a_standby_with_a_runner)
     placement->is_departing = true;
     ck_assert_str_eq(successor(), "b");
 }
-END_TEST
 
-START_TEST(dead_standbys_do_not_hide_a_live_one)
+TEST(dead_standbys_do_not_hide_a_live_one)
 {
     static const char *const order[] = {"dead", "also dead", "live", "dead"};
     for (int i = 0; i < 3; i++) {
@@ -141,9 +139,8 @@ START_TEST(dead_standbys_do_not_hide_a_live_one)
         now_ns += 4 * S;
     }
 }
-END_TEST
 
-START_TEST(absent_standby_is_the_last_choice_until_it_returns)
+TEST(absent_standby_is_the_last_choice_until_it_returns)
 {
     hear("absent", 1, 9, 0);
     hear("present", 1, 0, 0);
@@ -157,9 +154,8 @@ START_TEST(absent_standby_is_the_last_choice_until_it_returns)
     STEP(PLACER_JOIN, .node = "absent");
     ck_assert_str_eq(successor(), "");
 }
-END_TEST
 
-START_TEST(announcement_that_precedes_the_join_is_kept)
+TEST(announcement_that_precedes_the_join_is_kept)
 {
     hear("b", 1, 0, 0);
     lead_with(1);
@@ -170,9 +166,8 @@ START_TEST(announcement_that_precedes_the_join_is_kept)
     STEP(PLACER_JOIN, .node = "b");
     ck_assert_str_eq(successor(), "b");
 }
-END_TEST
 
-START_TEST(newcomer_and_unconfirmed_standby_are_asked_last)
+TEST(newcomer_and_unconfirmed_standby_are_asked_last)
 {
     hear("b", 1, 0, 0);
     hear("c", 1, 0, 0);
@@ -188,9 +183,8 @@ START_TEST(newcomer_and_unconfirmed_standby_are_asked_last)
     placement_forget(placement, "b");
     ck_assert_str_eq(successor(), "c");
 }
-END_TEST
 
-START_TEST(leader_leaves_for_a_member_with_a_runner_that_it_never_had)
+TEST(leader_leaves_for_a_member_with_a_runner_that_it_never_had)
 {
     hear("b", 1, 0, 0);
     lead_with(1);
@@ -204,9 +198,8 @@ START_TEST(leader_leaves_for_a_member_with_a_runner_that_it_never_had)
     ck_assert_str_eq(successor(), "b");
     ck_assert(!may_preempt());
 }
-END_TEST
 
-START_TEST(failed_leader_does_not_choose_a_member_with_a_part_of_the_service)
+TEST(failed_leader_does_not_choose_a_member_with_a_part_of_the_service)
 {
     hear("part", 1, 9, 0);
     lead_with(2);
@@ -216,9 +209,8 @@ START_TEST(failed_leader_does_not_choose_a_member_with_a_part_of_the_service)
     hear("whole", 2, 0, 0);
     ck_assert_str_eq(successor(), "whole");
 }
-END_TEST
 
-START_TEST(hand_over_on_request_needs_all_runners)
+TEST(hand_over_on_request_needs_all_runners)
 {
     uint64_t tried = 0;
     hear("part", 1, 9, 0);
@@ -232,9 +224,8 @@ START_TEST(hand_over_on_request_needs_all_runners)
     ck_assert_str_eq(placement_next_substitute(placement, &tried, now_ns), "whole");
     ck_assert_ptr_null(placement_next_substitute(placement, &tried, now_ns));
 }
-END_TEST
 
-START_TEST(lost_runner_moves_the_role_at_once)
+TEST(lost_runner_moves_the_role_at_once)
 {
     hear("b", 2, 0, 0);
     lead_with(1);
@@ -247,18 +238,16 @@ START_TEST(lost_runner_moves_the_role_at_once)
     ck_assert_str_eq(successor(), "");
     ck_assert(!placement_is_unsettled(placement, now_ns));
 }
-END_TEST
 
-START_TEST(leader_that_has_not_failed_does_not_delay_the_last_resort)
+TEST(leader_that_has_not_failed_does_not_delay_the_last_resort)
 {
     hear("failed", 1, 0, 10 * S);
     now_ns += 5 * S;
     lead_with(0);
     ck_assert_str_eq(successor(), "failed");
 }
-END_TEST
 
-START_TEST(status_0_moves_nothing)
+TEST(status_0_moves_nothing)
 {
     hear("b", 1, 0, 0);
     lead_with(1);
@@ -266,9 +255,8 @@ START_TEST(status_0_moves_nothing)
     now_ns += 500 * S;
     ck_assert_str_eq(successor(), "");
 }
-END_TEST
 
-START_TEST(quick_restarts_do_not_postpone_the_last_resort)
+TEST(quick_restarts_do_not_postpone_the_last_resort)
 {
     hear("b", 1, 0, 100 * S);
     lead_with(1);
@@ -281,9 +269,8 @@ START_TEST(quick_restarts_do_not_postpone_the_last_resort)
     end_command(true);
     ck_assert_str_eq(successor(), "b");
 }
-END_TEST
 
-START_TEST(the_backoff_doubles_until_the_command_succeeds)
+TEST(the_backoff_doubles_until_the_command_succeeds)
 {
     static const int seconds[] = {10, 20, 40, 80, 160, 160};
     for (size_t i = 0; i < sizeof seconds / sizeof *seconds; i++) {
@@ -300,9 +287,8 @@ START_TEST(the_backoff_doubles_until_the_command_succeeds)
     ck_assert_str_eq(successor(), "");
     ck_assert(may_preempt());
 }
-END_TEST
 
-START_TEST(a_node_without_a_runner_does_not_preempt_one_with)
+TEST(a_node_without_a_runner_does_not_preempt_one_with)
 {
     ck_assert(may_preempt());
     hear("b", 1, 0, 0);
@@ -310,9 +296,8 @@ START_TEST(a_node_without_a_runner_does_not_preempt_one_with)
     placement_set_runners(placement, 1, now_ns);
     ck_assert(may_preempt());
 }
-END_TEST
 
-START_TEST(a_full_table_keeps_the_best)
+TEST(a_full_table_keeps_the_best)
 {
     lead_with(0);
     for (int i = 0; i < 3 * OTHER_HOSTS_MAX; i++) {
@@ -323,9 +308,8 @@ START_TEST(a_full_table_keeps_the_best)
     now_ns += 2 * S;
     ck_assert_str_eq(successor(), "n50");
 }
-END_TEST
 
-START_TEST(only_a_working_leader_refuses_a_node_without_a_runner)
+TEST(only_a_working_leader_refuses_a_node_without_a_runner)
 {
     lead_with(0);
     ck_assert(!is_refused("b"));
@@ -336,9 +320,8 @@ START_TEST(only_a_working_leader_refuses_a_node_without_a_runner)
     end_command(true);
     ck_assert(!is_refused("b"));
 }
-END_TEST
 
-START_TEST(a_full_table_refuses_no_node)
+TEST(a_full_table_refuses_no_node)
 {
     lead_with(1);
     for (int i = 0; i < OTHER_HOSTS_MAX; i++) {
@@ -348,7 +331,6 @@ START_TEST(a_full_table_refuses_no_node)
     }
     ck_assert(!is_refused("b"));
 }
-END_TEST
 
 // Returns whether the review that follows the input requests a hand-over.
 static bool hands_over_after(struct placer_input input)
@@ -360,7 +342,7 @@ static bool hands_over_after(struct placer_input input)
 
 #define HANDS_OVER_AFTER(...) hands_over_after((struct placer_input){__VA_ARGS__})
 
-START_TEST(leader_asks_again_after_its_own_outage)
+TEST(leader_asks_again_after_its_own_outage)
 {
     group.is_steady = true;
     ck_assert(!HANDS_OVER_AFTER(.type = PLACER_STEADY));
@@ -371,7 +353,6 @@ START_TEST(leader_asks_again_after_its_own_outage)
     ck_assert(!HANDS_OVER_AFTER(.type = PLACER_OTHER_EVENT));
     ck_assert(HANDS_OVER_AFTER(.type = PLACER_LINK_UP));
 }
-END_TEST
 
 static const struct placer_effects *review_at(int64_t seconds)
 {
@@ -387,7 +368,7 @@ static void lead_with_optional_failures(int failures)
     STEP(PLACER_STEADY);
 }
 
-START_TEST(leader_hands_over_to_the_fewest_optional_failures)
+TEST(leader_hands_over_to_the_fewest_optional_failures)
 {
     lead_with_optional_failures(2);
     ck_assert(review_at(1)->queries);
@@ -400,9 +381,8 @@ START_TEST(leader_hands_over_to_the_fewest_optional_failures)
     ck_assert(!review_at(62)->queries && !effects.hands_over);
     ck_assert(review_at(63)->queries);
 }
-END_TEST
 
-START_TEST(queries_slow_down_and_end_with_the_failure)
+TEST(queries_slow_down_and_end_with_the_failure)
 {
     int queries = 0;
     lead_with_optional_failures(2);
@@ -414,9 +394,8 @@ START_TEST(queries_slow_down_and_end_with_the_failure)
     group.optional_failures = 0;
     ck_assert(!review_at(50)->queries && !effects.hands_over);
 }
-END_TEST
 
-START_TEST(only_a_better_eligible_member_responds)
+TEST(only_a_better_eligible_member_responds, .loops = 5)
 {
     static const int failures[] = {1, 2, -1, 0, 0};
     group.optional_failures = failures[_i];
@@ -425,9 +404,8 @@ START_TEST(only_a_better_eligible_member_responds)
     STEP(PLACER_QUERY, .failures = 2);
     ck_assert(effects.responds == (_i == 0));
 }
-END_TEST
 
-START_TEST(preempt_delay_restarts_after_each_interruption)
+TEST(preempt_delay_restarts_after_each_interruption)
 {
     group.preempt_delay_ns = 10 * S;
     ck_assert(review_at(1)->is_suspended && review_at(10)->is_suspended);
@@ -442,7 +420,6 @@ START_TEST(preempt_delay_restarts_after_each_interruption)
     group.preempt_delay_ns = 0;
     ck_assert(review_at(24)->is_suspended);
 }
-END_TEST
 
 // Each row is worse than the plain host in its own criterion, and better in the last one.
 static const struct host_record worse_hosts[] = {
@@ -458,7 +435,7 @@ static const struct host_record worse_hosts[] = {
     [CRITERION_SENIORITY] = {.runners = 1, .fewer_failures = 1, .prefer = 1, .known_ns = 2},
 };
 
-START_TEST(first_criterion_that_differs_decides)
+TEST(first_criterion_that_differs_decides, .loops = CRITERION_NONE)
 {
     const struct host_record plain = {
         .runners = 1, .fewer_failures = 1, .prefer = 1, .known_ns = 1};
@@ -467,9 +444,8 @@ START_TEST(first_criterion_that_differs_decides)
     ck_assert(result.is_first_better);
     ck_assert(!host_compare(&worse_hosts[_i], &plain, now_ns).is_first_better);
 }
-END_TEST
 
-START_TEST(missing_runner_is_named_only_if_all_have_names)
+TEST(missing_runner_is_named_only_if_all_have_names)
 {
     const struct host_record leader = {.runners = 3, .names = "run a\nrun\nrun\n"};
     struct host_record host = {.runners = 2, .names = "run a\nrun\n"};
@@ -481,7 +457,6 @@ START_TEST(missing_runner_is_named_only_if_all_have_names)
     }
     ck_assert_str_eq(strrchr(host.names, 'x'), "xy\n");
 }
-END_TEST
 
 static void hear_troubled(int troubles, int backoff_ms, const char *unready)
 {
@@ -493,7 +468,7 @@ static void hear_troubled(int troubles, int backoff_ms, const char *unready)
     step(input);
 }
 
-START_TEST(hand_over_is_refused_during_backoff_and_without_readiness)
+TEST(hand_over_is_refused_during_backoff_and_without_readiness)
 {
     lead_with(1);
     hear_troubled(TROUBLE_FAILED | TROUBLE_FAILED_START, 10000, "");
@@ -506,9 +481,8 @@ START_TEST(hand_over_is_refused_during_backoff_and_without_readiness)
     end_command(true);
     ck_assert_str_eq(successor(), "b");
 }
-END_TEST
 
-START_TEST(optional_check_moves_nothing_to_a_host_that_has_failed)
+TEST(optional_check_moves_nothing_to_a_host_that_has_failed, .loops = 2)
 {
     struct runner_entry runner = {.id = "r", .connection = &table};
     int index = runner_table_add(&table, &group, &runner);
@@ -521,9 +495,8 @@ START_TEST(optional_check_moves_nothing_to_a_host_that_has_failed)
     hear_troubled(0, 0, "");
     ck_assert(HANDS_OVER_AFTER(.type = PLACER_OTHER_EVENT));
 }
-END_TEST
 
-START_TEST(failed_start_is_remembered_until_a_repair)
+TEST(failed_start_is_remembered_until_a_repair, .loops = 3)
 {
     strcpy(group.condition.unready, "no");
     placement->self->condition.is_starting = true;
@@ -542,9 +515,8 @@ START_TEST(failed_start_is_remembered_until_a_repair)
     ck_assert(review_at(1001)->announces);
     ck_assert_int_eq(effects.announcement.troubles, 0);
 }
-END_TEST
 
-START_TEST(reboot_is_no_repair)
+TEST(reboot_is_no_repair)
 {
     placement_restore_failed_start(placement);
     strcpy(group.condition.unready, "no");
@@ -556,7 +528,6 @@ START_TEST(reboot_is_no_repair)
     STEP(PLACER_RELOAD);
     ck_assert(!placement_has_failed_start(placement));
 }
-END_TEST
 
 static const struct {
     int failures_s[6]; // ends with 0
@@ -567,7 +538,7 @@ static const struct {
                    {{100, 101, 130}, 0},
                    {{100, 115, 715}, 0}};
 
-START_TEST(repeated_failures_count_until_they_have_ceased)
+TEST(repeated_failures_count_until_they_have_ceased, .loops = 5)
 {
     struct failure_series series = {0};
     for (int i = 0; series_rows[_i].failures_s[i] != 0; i++) {
@@ -579,9 +550,8 @@ START_TEST(repeated_failures_count_until_they_have_ceased)
         ck_assert(failure_series_lasts(&series, now_ns) == (now_ns < series_rows[_i].end_s * S));
     }
 }
-END_TEST
 
-START_TEST(only_a_repeated_interruption_is_a_failed_start)
+TEST(only_a_repeated_interruption_is_a_failed_start)
 {
     lead_with(1);
     placement_command_ended(placement, true, true, now_ns);
@@ -591,10 +561,9 @@ START_TEST(only_a_repeated_interruption_is_a_failed_start)
     placement_command_ended(placement, true, true, now_ns);
     ck_assert_int_eq(placement->self->troubles, TROUBLE_FAILED | TROUBLE_FAILED_START);
 }
-END_TEST
 
 // The role ends at once. The runner is frozen, or its report was still on its way.
-START_TEST(grace_period_needs_a_reported_start)
+TEST(grace_period_needs_a_reported_start, .loops = 2)
 {
     group = (struct group_view){.name = "g", .now_ns = 100 * S, .gap_ns = S, .is_steady = true};
     const struct runner_entry runner = {.id = "r", .grace_ns = 60 * S, .connection = &table};
@@ -606,9 +575,8 @@ START_TEST(grace_period_needs_a_reported_start)
     }
     ck_assert_int_eq(runner_table_busy_until_ns(&table, "g"), (_i == 1 ? 161 : 102) * S);
 }
-END_TEST
 
-START_TEST(address_gets_more_time_than_the_other_runners)
+TEST(address_gets_more_time_than_the_other_runners, .loops = 2)
 {
     struct runner_entry runner = {.id = "job", .grace_ns = 60 * S, .connection = &table};
     group = (struct group_view){.name = "g", .now_ns = 100 * S, .gap_ns = S, .is_steady = true};
@@ -624,9 +592,8 @@ START_TEST(address_gets_more_time_than_the_other_runners)
     runner_table_follow_role(&table, &group, 102 * S);
     ck_assert_int_eq(runner_table_stop_ns(&table.list[index], 1000 * S), (_i == 1 ? 163 : 102) * S);
 }
-END_TEST
 
-START_TEST(crash_loop_gives_way_unless_a_resource_needs_the_lease)
+TEST(crash_loop_gives_way_unless_a_resource_needs_the_lease)
 {
     lead_with(1);
     ck_assert(!placement_should_give_way(placement));
@@ -636,9 +603,8 @@ START_TEST(crash_loop_gives_way_unless_a_resource_needs_the_lease)
     placement->self->condition.needs_lease = true;
     ck_assert(!placement_should_give_way(placement));
 }
-END_TEST
 
-START_TEST(paused_leader_does_not_give_way)
+TEST(paused_leader_does_not_give_way, .loops = 2)
 {
     group.start_wait_ns = 5 * S;
     group.is_pinned = _i == 1;
@@ -646,61 +612,4 @@ START_TEST(paused_leader_does_not_give_way)
     end_command(true);
     review_at(1000);
     ck_assert(placer.gives_way == !group.is_pinned);
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_add_checked_fixture(tests, reset, NULL);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("placement");
-    TCase *tests = add_case(suite, "L10: runners");
-    tcase_add_test(tests, crash_loop_gives_way_unless_a_resource_needs_the_lease);
-    tcase_add_loop_test(tests, paused_leader_does_not_give_way, 0, 2);
-    tcase_add_test(tests, a_leader_without_a_runner_chooses_the_best_standby);
-    tcase_add_test(tests, leader_does_not_wait_if_the_standby_has_long_had_its_runner);
-    tcase_add_test(tests, leader_leaves_for_a_member_with_a_runner_that_it_never_had);
-    tcase_add_test(tests, failed_leader_does_not_choose_a_member_with_a_part_of_the_service);
-    tcase_add_test(tests, hand_over_on_request_needs_all_runners);
-    tcase_add_test(tests, leader_asks_again_after_its_own_outage);
-    tcase_add_loop_test(tests, grace_period_needs_a_reported_start, 0, 2);
-    tcase_add_loop_test(tests, address_gets_more_time_than_the_other_runners, 0, 2);
-    tcase_add_test(tests, lost_runner_moves_the_role_at_once);
-    tcase_add_test(tests, crash_after_a_long_run_starts_the_backoff);
-    tcase_add_test(tests, stopping_leader_chooses_a_standby_with_a_runner);
-    tcase_add_test(tests, dead_standbys_do_not_hide_a_live_one);
-    tcase_add_test(tests, absent_standby_is_the_last_choice_until_it_returns);
-    tcase_add_test(tests, announcement_that_precedes_the_join_is_kept);
-    tcase_add_test(tests, newcomer_and_unconfirmed_standby_are_asked_last);
-    tcase_add_test(tests, leader_that_has_not_failed_does_not_delay_the_last_resort);
-    tcase_add_test(tests, status_0_moves_nothing);
-    tcase_add_test(tests, quick_restarts_do_not_postpone_the_last_resort);
-    tcase_add_test(tests, the_backoff_doubles_until_the_command_succeeds);
-    tcase_add_test(tests, a_node_without_a_runner_does_not_preempt_one_with);
-    tcase_add_test(tests, a_full_table_keeps_the_best);
-    tcase_add_test(tests, only_a_working_leader_refuses_a_node_without_a_runner);
-    tcase_add_test(tests, a_full_table_refuses_no_node);
-    tcase_add_test(tests, leader_hands_over_to_the_fewest_optional_failures);
-    tcase_add_test(tests, queries_slow_down_and_end_with_the_failure);
-    tcase_add_loop_test(tests, only_a_better_eligible_member_responds, 0, 5);
-    tcase_add_test(tests, preempt_delay_restarts_after_each_interruption);
-    tcase_add_loop_test(tests, first_criterion_that_differs_decides, 0, CRITERION_NONE);
-    tcase_add_test(tests, missing_runner_is_named_only_if_all_have_names);
-    tcase_add_test(tests, hand_over_is_refused_during_backoff_and_without_readiness);
-    tcase_add_loop_test(tests, optional_check_moves_nothing_to_a_host_that_has_failed, 0, 2);
-    tcase_add_test(tests, only_a_repeated_interruption_is_a_failed_start);
-    tcase_add_loop_test(tests, failed_start_is_remembered_until_a_repair, 0, 3);
-    tcase_add_test(tests, reboot_is_no_repair);
-    tcase_add_loop_test(tests, repeated_failures_count_until_they_have_ceased, 0, 5);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Tests which member is index 1 (S3): the index stays with its member, or goes to the member that
 // wishes it most.
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static struct script *s;
@@ -58,6 +57,9 @@ static void tagged_under_z(const struct preference preferences[3])
 
 // --- Who is first --------------------------------------------------------------------------------
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("S3: wishes");
+
 static const struct {
     int mine;
     struct preference of_a, of_b;
@@ -73,13 +75,12 @@ static const struct {
     {0, {0}, {.prefer = 3, .preempt = true}, "> view 1 by m: b a m wishes 131 0 0"},
 };
 
-START_TEST(s3_without_a_view_who_prefers_it_most_is_first)
+TEST(s3_without_a_view_who_prefers_it_most_is_first, .loops = sizeof fresh / sizeof *fresh)
 {
     script_config(s)->preference = prefers(fresh[_i].mine);
     tagged_beside("ab", (const struct preference[]){fresh[_i].of_a, fresh[_i].of_b});
     expect_line(s, fresh[_i].view);
 }
-END_TEST
 
 static const struct {
     struct preference of_z, of_a, of_b;
@@ -100,43 +101,39 @@ static const struct {
      "> view 5 by m: a z m b wishes 4 255 0 131"},
 };
 
-START_TEST(s3_who_is_first_stays_so_but_for_one_that_preempts)
+TEST(s3_who_is_first_stays_so_but_for_one_that_preempts, .loops = sizeof led / sizeof *led)
 {
     tagged_under_z((const struct preference[]){led[_i].of_z, led[_i].of_a, led[_i].of_b});
     forget(s);
     at(s, 7);
     expect_line(s, led[_i].view);
 }
-END_TEST
 
-START_TEST(s3_when_the_first_has_left_it_goes_to_the_one_who_prefers_it_most)
+TEST(s3_when_the_first_has_left_it_goes_to_the_one_who_prefers_it_most)
 {
     tagged_under_z((const struct preference[]){{0}, {0}, {.prefer = 1}});
     hear_left(s, "z", 5);
     at(s, 7);
     expect_line(s, "> view 5 by m: b m a wishes 1 0 0");
 }
-END_TEST
 
-START_TEST(s3_who_comes_is_not_first_however_much_it_prefers_it)
+TEST(s3_who_comes_is_not_first_however_much_it_prefers_it)
 {
     tagged_beside("a", (const struct preference[]){{0}});
     hear_wish(s, "Z", prefers(100));
     at(s, 9);
     expect_line(s, "> view 2 by m: a m Z wishes 0 0 100");
 }
-END_TEST
 
-START_TEST(s3_who_preempts_takes_it_when_it_comes)
+TEST(s3_who_preempts_takes_it_when_it_comes)
 {
     tagged_beside("a", (const struct preference[]){{0}});
     hear_wish(s, "Z", preempts(1));
     at(s, 9);
     expect_line(s, "> view 2 by m: Z a m wishes 129 0 0");
 }
-END_TEST
 
-START_TEST(s3_a_wish_that_changes_is_heeded_at_once)
+TEST(s3_a_wish_that_changes_is_heeded_at_once)
 {
     tagged_beside("ab", (const struct preference[]){{0}, {0}});
     at(s, 9);
@@ -145,9 +142,8 @@ START_TEST(s3_a_wish_that_changes_is_heeded_at_once)
     expect(s, "9.000 > view 2 by m: b a m wishes 228 0 0\n"
               "9.000 roster 2 by m: b a m\n");
 }
-END_TEST
 
-START_TEST(s3_whose_turn_it_is_not_leaves_that_to_others)
+TEST(s3_whose_turn_it_is_not_leaves_that_to_others)
 {
     join(s, "ab", hear_ping, 0, "a b");
     hear_view(s, 7, "a", true, "a m b");
@@ -158,11 +154,10 @@ START_TEST(s3_whose_turn_it_is_not_leaves_that_to_others)
     at(s, 12); // it is
     expect_line(s, "> view 8 by m: b a m wishes 228 0 0");
 }
-END_TEST
 
 // --- Nobody --------------------------------------------------------------------------------------
 
-START_TEST(s3_where_nobody_may_there_is_no_view_and_that_is_noted_once)
+TEST(s3_where_nobody_may_there_is_no_view_and_that_is_noted_once)
 {
     script_config(s)->preference = never;
     tagged_beside("a", &never);
@@ -173,9 +168,8 @@ START_TEST(s3_where_nobody_may_there_is_no_view_and_that_is_noted_once)
     ck_assert(strstr(text, "S3") == NULL && strstr(text, "> view") == NULL);
     ck_assert(strstr(text, "settled") == NULL);
 }
-END_TEST
 
-START_TEST(s3_until_somebody_may)
+TEST(s3_until_somebody_may)
 {
     script_config(s)->preference = never;
     tagged_beside("a", &never);
@@ -183,9 +177,8 @@ START_TEST(s3_until_somebody_may)
     hear_wish(s, "b", prefers(0));
     expect_line(s, "> view 1 by m: b a m wishes 0 255 255");
 }
-END_TEST
 
-START_TEST(s3_a_view_that_does_not_fit_for_its_wishes_is_not_published)
+TEST(s3_a_view_that_does_not_fit_for_its_wishes_is_not_published)
 {
     script_config(s)->packet_max = 113;
     tagged_beside("a", (const struct preference[]){{0}});
@@ -194,11 +187,10 @@ START_TEST(s3_a_view_that_does_not_fit_for_its_wishes_is_not_published)
     hear_wish(s, "a", prefers(30));
     expect(s, "9.000   S1\n");
 }
-END_TEST
 
 // --- Who knows what ------------------------------------------------------------------------------
 
-START_TEST(s3_every_vers_tells_ones_own)
+TEST(s3_every_vers_tells_ones_own)
 {
     script_config(s)->preference = preempts(30);
     at(s, 1);
@@ -207,9 +199,8 @@ START_TEST(s3_every_vers_tells_ones_own)
     stop(s);
     expect_line(s, "> vers left prefer 30 preempt");
 }
-END_TEST
 
-START_TEST(s3_who_is_never_first_prefers_nothing)
+TEST(s3_who_is_never_first_prefers_nothing)
 {
     script_config(s)->preference =
         (struct preference){.prefer = 30, .never = true, .preempt = true};
@@ -217,9 +208,8 @@ START_TEST(s3_who_is_never_first_prefers_nothing)
     link_up(s);
     expect_line(s, "> vers never");
 }
-END_TEST
 
-START_TEST(s3_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard)
+TEST(s3_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard)
 {
     at(s, 1);
     link_up(s);
@@ -228,9 +218,8 @@ START_TEST(s3_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard)
     at(s, 7);
     expect_line(s, "> view 5 by m: y z m wishes 158 255 0");
 }
-END_TEST
 
-START_TEST(s3_what_was_heard_last_stands)
+TEST(s3_what_was_heard_last_stands)
 {
     at(s, 1);
     link_up(s);
@@ -243,10 +232,9 @@ START_TEST(s3_what_was_heard_last_stands)
     at(s, 7);
     expect_line(s, "> view 4 by z: z m y wishes 0 0 1");
 }
-END_TEST
 
 // More than what is told has no meaning, and does no harm.
-START_TEST(s3_a_number_that_stands_for_nothing_is_the_nearest_that_does)
+TEST(s3_a_number_that_stands_for_nothing_is_the_nearest_that_does)
 {
     at(s, 1);
     link_up(s);
@@ -255,9 +243,8 @@ START_TEST(s3_a_number_that_stands_for_nothing_is_the_nearest_that_does)
     at(s, 7);
     expect_line(s, "> view 4 by z: z m y wishes 100 0 228");
 }
-END_TEST
 
-START_TEST(s3_whose_wish_stands_wrongly_in_a_view_says_vers)
+TEST(s3_whose_wish_stands_wrongly_in_a_view_says_vers)
 {
     script_config(s)->preference = prefers(5);
     join(s, "ab", hear_ping, 0, "a b");
@@ -271,10 +258,9 @@ START_TEST(s3_whose_wish_stands_wrongly_in_a_view_says_vers)
     at(s, 8.2);
     expect_line(s, "> vers prefer 5");
 }
-END_TEST
 
 // m is not on the ring, so it sends no hist, and no `vers` before one.
-START_TEST(s3_a_newcomer_is_told_of_a_preference)
+TEST(s3_a_newcomer_is_told_of_a_preference, .loops = 2)
 {
     script_config(s)->preference = prefers(_i);
     join(s, "ab", hear_ping, 0, "a b");
@@ -283,48 +269,4 @@ START_TEST(s3_a_newcomer_is_told_of_a_preference)
     hear_init(s, "x");
     at(s, 6.5);
     ck_assert_int_eq(strstr(transcript(s), "> vers") != NULL, _i == 1);
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static Suite *wishes_suite(void)
-{
-    Suite *suite = suite_create("wishes");
-    TCase *tests = add_case(suite, "S3: wishes");
-    tcase_add_loop_test(tests, s3_without_a_view_who_prefers_it_most_is_first, 0,
-                        sizeof fresh / sizeof *fresh);
-    tcase_add_loop_test(tests, s3_who_is_first_stays_so_but_for_one_that_preempts, 0,
-                        sizeof led / sizeof *led);
-    tcase_add_test(tests, s3_when_the_first_has_left_it_goes_to_the_one_who_prefers_it_most);
-    tcase_add_test(tests, s3_who_comes_is_not_first_however_much_it_prefers_it);
-    tcase_add_test(tests, s3_who_preempts_takes_it_when_it_comes);
-    tcase_add_test(tests, s3_a_wish_that_changes_is_heeded_at_once);
-    tcase_add_test(tests, s3_whose_turn_it_is_not_leaves_that_to_others);
-    tcase_add_test(tests, s3_where_nobody_may_there_is_no_view_and_that_is_noted_once);
-    tcase_add_test(tests, s3_until_somebody_may);
-    tcase_add_test(tests, s3_a_view_that_does_not_fit_for_its_wishes_is_not_published);
-    tcase_add_test(tests, s3_every_vers_tells_ones_own);
-    tcase_add_test(tests, s3_who_is_never_first_prefers_nothing);
-    tcase_add_test(tests, s3_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard);
-    tcase_add_test(tests, s3_what_was_heard_last_stands);
-    tcase_add_test(tests, s3_a_number_that_stands_for_nothing_is_the_nearest_that_does);
-    tcase_add_test(tests, s3_whose_wish_stands_wrongly_in_a_view_says_vers);
-    tcase_add_loop_test(tests, s3_a_newcomer_is_told_of_a_preference, 0, 2);
-    return suite;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(wishes_suite());
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

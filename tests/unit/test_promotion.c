@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Tests what a leader changes by itself about the members. Whatever comes and goes, no step takes
 // the majority away that is there, nor lets the group bear fewer deaths than before.
+#include "harness/test.h"
 #include "sim/world/prng.h"
 #include "strict/cluster/promotion.h"
-
-#include <check.h>
-#include <stdlib.h>
 
 enum { SEEDS = 1000, CHANGES = 100, NODES = 9, REPLACE_NS = 100 };
 
@@ -80,7 +78,11 @@ static uint32_t deaths_borne(const struct group *g)
     return (count_votes(g).all - 1) / 2;
 }
 
-START_TEST(a_group_never_goes_below_what_it_has)
+// The timeout allows for long loops in an unoptimized build on a busy machine.
+FIXTURE(.timeout_s = 60);
+CASE("policy");
+
+TEST(a_group_never_goes_below_what_it_has)
 {
     uint32_t most = 0;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
@@ -95,7 +97,6 @@ START_TEST(a_group_never_goes_below_what_it_has)
     }
     ck_assert_uint_eq(most, (RAFT_VOTERS_MAX - 1) / 2);
 }
-END_TEST
 
 static struct promotion_node voter(uint64_t id, bool is_reachable)
 {
@@ -105,7 +106,7 @@ static struct promotion_node voter(uint64_t id, bool is_reachable)
                                    .silent_ns = is_reachable ? 0 : REPLACE_NS};
 }
 
-START_TEST(a_silent_voter_keeps_its_vote_until_another_can_have_it)
+TEST(a_silent_voter_keeps_its_vote_until_another_can_have_it)
 {
     struct promotion_node nodes[4] = {voter(1, true), voter(2, true), voter(3, false)};
     ck_assert_uint_eq(promotion_next(nodes, 3, 3, REPLACE_NS).id, 0);
@@ -118,20 +119,4 @@ START_TEST(a_silent_voter_keeps_its_vote_until_another_can_have_it)
     ck_assert(step.id == 3 && step.role == RAFT_OBSERVER);
     nodes[2].silent_ns = REPLACE_NS - 1;
     ck_assert_uint_eq(promotion_next(nodes, 4, 3, REPLACE_NS).id, 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("policy");
-    TCase *tests = tcase_create("policy");
-    tcase_set_timeout(tests, 60); // long loops, also in unoptimized builds on a busy machine
-    tcase_add_test(tests, a_group_never_goes_below_what_it_has);
-    tcase_add_test(tests, a_silent_voter_keeps_its_vote_until_another_can_have_it);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

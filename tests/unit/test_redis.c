@@ -3,13 +3,18 @@
 // whoever sends them.
 #include "daemon/config/redis_url.h"
 #include "directory/redis/resp.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 // --- Where it is ---------------------------------------------------------------------------------
+
+static void set_up(void);
+static void tear_down(void);
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("redis");
 
 static const struct {
     const char *url;
@@ -25,7 +30,7 @@ static const struct {
     {"unix:///x", {.path = "/x", .port = 6379}},
 };
 
-START_TEST(a_place_is_read)
+TEST(a_place_is_read, .loops = sizeof places / sizeof *places)
 {
     struct redis_url place;
     const char *error = redis_url_parse(places[_i].url, &place);
@@ -37,7 +42,6 @@ START_TEST(a_place_is_read)
     ck_assert_int_eq(place.port, places[_i].place.port);
     ck_assert_int_eq(place.db, places[_i].place.db);
 }
-END_TEST
 
 static const struct {
     const char *url, *error;
@@ -63,16 +67,15 @@ static const struct {
     {"redis://:%zz@h", "%XX"},
 };
 
-START_TEST(what_is_no_place_is_refused)
+TEST(what_is_no_place_is_refused, .loops = sizeof no_places / sizeof *no_places)
 {
     struct redis_url place;
     const char *error = redis_url_parse(no_places[_i].url, &place);
     ck_assert_msg(error != NULL, "%s is taken", no_places[_i].url);
     ck_assert_msg(strstr(error, no_places[_i].error) != NULL, "%s: %s", no_places[_i].url, error);
 }
-END_TEST
 
-START_TEST(url_parts_have_length_limits)
+TEST(url_parts_have_length_limits)
 {
     char url[SECRET_MAX + 64];
     struct redis_url place;
@@ -85,11 +88,10 @@ START_TEST(url_parts_have_length_limits)
     snprintf(url, sizeof url, "unix:///%0107d", 7);
     ck_assert_ptr_nonnull(redis_url_parse(url, &place));
 }
-END_TEST
 
 // --- What it is told -----------------------------------------------------------------------------
 
-START_TEST(commands_are_written_one_after_the_other)
+TEST(commands_are_written_one_after_the_other)
 {
     struct resp_commands commands = {0};
     resp_commands_add_words(&commands, "SET", "a b", "", NULL);
@@ -101,7 +103,6 @@ START_TEST(commands_are_written_one_after_the_other)
     ck_assert_mem_eq(commands.bytes, expected, commands.len);
     resp_commands_free(&commands);
 }
-END_TEST
 
 // --- What it answers -----------------------------------------------------------------------------
 
@@ -131,7 +132,7 @@ static struct resp_reply *take(void)
     return reply;
 }
 
-START_TEST(answers_are_read_as_they_come)
+TEST(answers_are_read_as_they_come)
 {
     const char *why, *text = "*2\r\n$1\r\n0\r\n*3\r\n$2\r\nab\r\n:7\r\n$-1\r\n-OOM full\r\n";
     for (size_t i = 0; i < strlen(text) - 1; i++) {
@@ -155,16 +156,14 @@ START_TEST(answers_are_read_as_they_come)
     ck_assert_str_eq(resp_reply_error(reply), "OOM full");
     resp_reply_free(reply);
 }
-END_TEST
 
-START_TEST(an_error_within_a_list_is_found)
+TEST(an_error_within_a_list_is_found)
 {
     feed("*2\r\n+OK\r\n*2\r\n:1\r\n-WRONGTYPE x\r\n");
     struct resp_reply *reply = take();
     ck_assert_str_eq(resp_reply_error(reply), "WRONGTYPE x");
     resp_reply_free(reply);
 }
-END_TEST
 
 #define DEEP "*1\r\n*1\r\n*1\r\n"
 
@@ -174,16 +173,15 @@ static const char *const no_answers[] = {
     "#t\r\n", ",1.5\r\n", "*2\r\n:1\r\n#f\r\n", "%1\r\n:1\r\n:2\r\n", "~0\r\n", ">1\r\n:1\r\n",
     "(1\r\n", "=5\r\ntxt:a\r\n"};
 
-START_TEST(who_is_no_redis_is_told_from_one)
+TEST(who_is_no_redis_is_told_from_one, .loops = sizeof no_answers / sizeof *no_answers)
 {
     const char *why;
     feed(no_answers[_i]);
     ck_assert_ptr_null(resp_parser_next(replies, &why));
     ck_assert_ptr_nonnull(why);
 }
-END_TEST
 
-START_TEST(an_answer_has_an_end)
+TEST(an_answer_has_an_end)
 {
     const char *why = NULL;
     char part[1000];
@@ -199,9 +197,8 @@ START_TEST(an_answer_has_an_end)
     ck_assert_uint_ge(sent, RESP_MAX_BYTES);
     ck_assert_uint_lt(sent, RESP_MAX_BYTES + 2 * sizeof part);
 }
-END_TEST
 
-START_TEST(many_short_answers_are_none_too_long)
+TEST(many_short_answers_are_none_too_long)
 {
     const char *why;
     for (int i = 0; i < 20000; i++) {
@@ -211,29 +208,4 @@ START_TEST(many_short_answers_are_none_too_long)
     feed("$3\r\na");
     ck_assert_ptr_null(resp_parser_next(replies, &why));
     ck_assert_ptr_null(why);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("redis");
-    TCase *tests = tcase_create("redis");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_loop_test(tests, a_place_is_read, 0, sizeof places / sizeof *places);
-    tcase_add_loop_test(tests, what_is_no_place_is_refused, 0,
-                        sizeof no_places / sizeof *no_places);
-    tcase_add_test(tests, url_parts_have_length_limits);
-    tcase_add_test(tests, commands_are_written_one_after_the_other);
-    tcase_add_test(tests, answers_are_read_as_they_come);
-    tcase_add_test(tests, an_error_within_a_list_is_found);
-    tcase_add_loop_test(tests, who_is_no_redis_is_told_from_one, 0,
-                        sizeof no_answers / sizeof *no_answers);
-    tcase_add_test(tests, an_answer_has_an_end);
-    tcase_add_test(tests, many_short_answers_are_none_too_long);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Replay protection (K2 to K6) in virtual time, between nodes whose clocks are decades apart.
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/util/time_units.h"
+#include "harness/test.h"
 #include "lib/seal/replay_guard.h"
 #include "lib/seal/replay_window.h"
 
@@ -200,15 +200,17 @@ static void tear_down(void)
 
 // --- K2: counters --------------------------------------------------------------------------------
 
-START_TEST(a_packet_is_accepted_once)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
+CASE("replay guard");
+
+TEST(a_packet_is_accepted_once)
 {
     int index = say(a);
     ck_assert(has_accepted(b, index));
     ck_assert_int_eq(deliver(b, index), GUARD_REPLAY);
 }
-END_TEST
 
-START_TEST(reordered_packets_are_accepted_within_the_window)
+TEST(reordered_packets_are_accepted_within_the_window)
 {
     int first = sent_count, last = first + REPLAY_WINDOW_BITS + 5;
     while (sent_count <= last) {
@@ -223,9 +225,8 @@ START_TEST(reordered_packets_are_accepted_within_the_window)
         ck_assert(has_accepted(b, say(a)));
     }
 }
-END_TEST
 
-START_TEST(an_overtaken_packet_expires)
+TEST(an_overtaken_packet_expires, .loops = 3)
 {
     int index = say_unheard(a);
     for (int i = 0; i < (_i == 0 ? 9 : 25); i++) {
@@ -236,9 +237,8 @@ START_TEST(an_overtaken_packet_expires)
     }
     ck_assert_int_eq(deliver(b, index), _i == 0 ? GUARD_ACCEPT : GUARD_REPLAY);
 }
-END_TEST
 
-START_TEST(an_own_packet_counts_once_where_it_is_echoed)
+TEST(an_own_packet_counts_once_where_it_is_echoed)
 {
     int earlier = say(a);
     ck_assert_int_eq(deliver(a, earlier), GUARD_DEFER);
@@ -249,11 +249,10 @@ START_TEST(an_own_packet_counts_once_where_it_is_echoed)
     ck_assert_int_eq(deliver(a, index), GUARD_ACCEPT);
     ck_assert_int_eq(deliver(a, index), GUARD_DEFER);
 }
-END_TEST
 
 // --- K3: challenges ------------------------------------------------------------------------------
 
-START_TEST(a_newcomer_needs_one_handshake_from_each_member)
+TEST(a_newcomer_needs_one_handshake_from_each_member)
 {
     start(c);
     int first = say(c), answer = say(a);
@@ -263,10 +262,9 @@ START_TEST(a_newcomer_needs_one_handshake_from_each_member)
     run(10 * NS_PER_S);
     ck_assert_int_eq(handshakes, 1 + 2 + 1);
 }
-END_TEST
 
 // Silence is no departure: most members of a large group send nothing for many cycles.
-START_TEST(departed_processes_do_not_delay_a_join)
+TEST(departed_processes_do_not_delay_a_join, .loops = 2)
 {
     enum { VISITORS = 100 };
     bool is_departure = _i == 1;
@@ -289,9 +287,8 @@ START_TEST(departed_processes_do_not_delay_a_join)
     run(is_departure ? 50 * MS : 5 * NS_PER_S);
     ck_assert(has_accepted(a, index));
 }
-END_TEST
 
-START_TEST(a_departed_process_counts_again_when_it_sends)
+TEST(a_departed_process_counts_again_when_it_sends)
 {
     enum { OTHERS = 15 }; // with `a`, the smallest crowd
     char name[8];
@@ -308,9 +305,8 @@ START_TEST(a_departed_process_counts_again_when_it_sends)
     guard_note_departure(b->guard, name_of("nobody")); // counts again
     ck_assert(guard_is_crowded(b->guard));
 }
-END_TEST
 
-START_TEST(an_idle_group_sends_no_handshake)
+TEST(an_idle_group_sends_no_handshake, .loops = 2)
 {
     for (int hour = 0; hour < 1000; hour++) {
         now_ns += 3600 * NS_PER_S;
@@ -320,9 +316,8 @@ START_TEST(an_idle_group_sends_no_handshake)
     }
     ck_assert_int_eq(handshakes, 0);
 }
-END_TEST
 
-START_TEST(a_lost_handshake_is_repeated)
+TEST(a_lost_handshake_is_repeated)
 {
     is_connected = false;
     start(c);
@@ -333,10 +328,9 @@ START_TEST(a_lost_handshake_is_repeated)
     run(GAP_NS / 2);
     ck_assert(has_accepted(a, index));
 }
-END_TEST
 
 // The recording includes the handshakes. Its senders are alive in one run, and dead in the other.
-START_TEST(a_recording_means_nothing_to_a_new_process)
+TEST(a_recording_means_nothing_to_a_new_process, .loops = 2)
 {
     say(a);
     say(b);
@@ -359,9 +353,8 @@ START_TEST(a_recording_means_nothing_to_a_new_process)
     ck_assert_uint_eq(b->dropped, _i == 1 ? 2 : 1);
     ck_assert_int_eq(guard_deadline_ns(b->guard), INT64_MAX);
 }
-END_TEST
 
-START_TEST(packets_missed_in_an_outage_cannot_be_replayed)
+TEST(packets_missed_in_an_outage_cannot_be_replayed)
 {
     struct handshake hello;
     guard_link_down(b->guard);
@@ -375,9 +368,8 @@ START_TEST(packets_missed_in_an_outage_cannot_be_replayed)
     run(20 * MS);
     ck_assert(!has_accepted(b, missed) && has_accepted(b, index));
 }
-END_TEST
 
-START_TEST(a_withheld_response_expires)
+TEST(a_withheld_response_expires, .loops = 2)
 {
     is_connected = false;
     start(c);
@@ -388,11 +380,10 @@ START_TEST(a_withheld_response_expires)
     run((_i == 0 ? 14 : 16) * NS_PER_S);
     ck_assert_int_eq(deliver(c, response), _i == 0 ? GUARD_ACCEPT : GUARD_DEFER);
 }
-END_TEST
 
 // --- K4 and K5: delays, clocks and restarts ------------------------------------------------------
 
-START_TEST(a_withheld_packet_expires)
+TEST(a_withheld_packet_expires, .loops = 2)
 {
     int index = say_unheard(a);
     run((_i == 0 ? 14 : 17) * NS_PER_S);
@@ -401,9 +392,8 @@ START_TEST(a_withheld_packet_expires)
     ck_assert_int_eq(has_accepted(b, index), _i == 0);
     ck_assert(has_accepted(b, say(a)));
 }
-END_TEST
 
-START_TEST(a_clock_step_loses_no_packet)
+TEST(a_clock_step_loses_no_packet, .loops = 2)
 {
     a->wall_offset_s += _i == 0 ? 30 * YEAR_S : -30 * YEAR_S;
     int index = say(a);
@@ -412,9 +402,8 @@ START_TEST(a_clock_step_loses_no_packet)
     ck_assert(has_accepted(b, index) && has_accepted(b, say(a)));
     ck_assert_int_eq(handshakes, 2);
 }
-END_TEST
 
-START_TEST(a_restart_retires_the_earlier_process)
+TEST(a_restart_retires_the_earlier_process)
 {
     int index = say_unheard(a);
     start(a);
@@ -423,10 +412,9 @@ START_TEST(a_restart_retires_the_earlier_process)
     run(5 * NS_PER_S);
     ck_assert(!has_accepted(b, index));
 }
-END_TEST
 
 // The two responses arrive in either order.
-START_TEST(a_delayed_response_does_not_replace_a_later_process)
+TEST(a_delayed_response_does_not_replace_a_later_process, .loops = 2)
 {
     is_connected = false;
     start(c);
@@ -449,9 +437,8 @@ START_TEST(a_delayed_response_does_not_replace_a_later_process)
     run(5 * NS_PER_S);
     ck_assert(!has_accepted(c, old_packet));
 }
-END_TEST
 
-START_TEST(two_live_processes_of_one_name_are_both_heard)
+TEST(two_live_processes_of_one_name_are_both_heard)
 {
     c->name = "a";
     start(c);
@@ -463,7 +450,6 @@ START_TEST(two_live_processes_of_one_name_are_both_heard)
     }
     ck_assert_int_eq(handshakes, 0);
 }
-END_TEST
 
 // --- K6: checks ----------------------------------------------------------------------------------
 
@@ -473,7 +459,7 @@ static void report_gone(struct node *to, const char *name)
     guard_check(to->guard, &time, name_of(name));
 }
 
-START_TEST(a_false_report_changes_nothing)
+TEST(a_false_report_changes_nothing)
 {
     for (int i = 0; i < 300; i++) {
         report_gone(b, "a");
@@ -483,9 +469,8 @@ START_TEST(a_false_report_changes_nothing)
     run(5 * NS_PER_S);
     ck_assert_int_eq(b->gone, 0);
 }
-END_TEST
 
-START_TEST(a_true_report_is_confirmed_after_two_gaps)
+TEST(a_true_report_is_confirmed_after_two_gaps)
 {
     int in_flight = say_unheard(a);
     stop(a);
@@ -498,9 +483,8 @@ START_TEST(a_true_report_is_confirmed_after_two_gaps)
     run(50 * MS);
     ck_assert_int_eq(b->gone, 1);
 }
-END_TEST
 
-START_TEST(an_earlier_response_does_not_pass_a_check)
+TEST(an_earlier_response_does_not_pass_a_check)
 {
     is_connected = false;
     report_gone(b, "a");
@@ -515,7 +499,6 @@ START_TEST(an_earlier_response_does_not_pass_a_check)
     run(3 * GAP_NS);
     ck_assert_int_eq(b->gone, 1);
 }
-END_TEST
 
 // --- K1: release 0.2.0 ---------------------------------------------------------------------------
 
@@ -528,7 +511,7 @@ static enum guard_verdict deliver_old(uint64_t incarnation, const char *name)
     return deliver(b, index);
 }
 
-START_TEST(old_process_is_rejected_and_reported_once)
+TEST(old_process_is_rejected_and_reported_once)
 {
     accepted = 0;
     ck_assert_int_eq(deliver_old(999, NULL), GUARD_OLD_PACKET);
@@ -541,9 +524,8 @@ START_TEST(old_process_is_rejected_and_reported_once)
     ck_assert_int_eq(accepted, 0);
     ck_assert_int_eq(handshakes, 0);
 }
-END_TEST
 
-START_TEST(old_packets_do_not_affect_an_upgraded_node)
+TEST(old_packets_do_not_affect_an_upgraded_node)
 {
     for (uint64_t incarnation = 900; incarnation < 999; incarnation++) {
         deliver_old(incarnation, "a");
@@ -552,11 +534,10 @@ START_TEST(old_packets_do_not_affect_an_upgraded_node)
     ck_assert(!guard_is_crowded(b->guard));
     ck_assert(has_accepted(b, say(a)));
 }
-END_TEST
 
 // --- Bounds and random attacks -------------------------------------------------------------------
 
-START_TEST(replays_of_many_processes_evict_no_member)
+TEST(replays_of_many_processes_evict_no_member)
 {
     int index = say(a), forged = sent_count++;
     for (uint64_t i = 0; i < 5000; i++) {
@@ -567,9 +548,8 @@ START_TEST(replays_of_many_processes_evict_no_member)
     ck_assert_int_eq(deliver(b, index), GUARD_REPLAY);
     ck_assert(has_accepted(b, say(a)));
 }
-END_TEST
 
-START_TEST(a_truncated_handshake_is_rejected)
+TEST(a_truncated_handshake_is_rejected)
 {
     struct handshake handshake = {.name = "a", .count = handshake_capacity("a", 200)};
     uint8_t packet[201] = {0xa0};
@@ -579,7 +559,6 @@ START_TEST(a_truncated_handshake_is_rejected)
         ck_assert_int_eq(handshake_read(&handshake, packet, i), i == len);
     }
 }
-END_TEST
 
 static int below(int limit)
 {
@@ -587,7 +566,7 @@ static int below(int limit)
 }
 
 // The attacker owns the network: any recorded packet may reach any node at any time.
-START_TEST(no_schedule_breaks_the_invariant)
+TEST(no_schedule_breaks_the_invariant, .loops = 20)
 {
     random_state = (uint64_t)_i << 32;
     start(c);
@@ -613,44 +592,4 @@ START_TEST(no_schedule_breaks_the_invariant)
     int index = say(a);
     run(100 * MS);
     ck_assert(has_accepted(b, index) && has_accepted(c, index));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("replay guard");
-    TCase *tests = tcase_create("replay guard");
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, a_packet_is_accepted_once);
-    tcase_add_test(tests, reordered_packets_are_accepted_within_the_window);
-    tcase_add_loop_test(tests, an_overtaken_packet_expires, 0, 3);
-    tcase_add_test(tests, an_own_packet_counts_once_where_it_is_echoed);
-    tcase_add_test(tests, a_newcomer_needs_one_handshake_from_each_member);
-    tcase_add_loop_test(tests, departed_processes_do_not_delay_a_join, 0, 2);
-    tcase_add_test(tests, a_departed_process_counts_again_when_it_sends);
-    tcase_add_loop_test(tests, an_idle_group_sends_no_handshake, 0, 2);
-    tcase_add_test(tests, a_lost_handshake_is_repeated);
-    tcase_add_loop_test(tests, a_recording_means_nothing_to_a_new_process, 0, 2);
-    tcase_add_test(tests, packets_missed_in_an_outage_cannot_be_replayed);
-    tcase_add_loop_test(tests, a_withheld_response_expires, 0, 2);
-    tcase_add_loop_test(tests, a_withheld_packet_expires, 0, 2);
-    tcase_add_loop_test(tests, a_clock_step_loses_no_packet, 0, 2);
-    tcase_add_test(tests, a_restart_retires_the_earlier_process);
-    tcase_add_loop_test(tests, a_delayed_response_does_not_replace_a_later_process, 0, 2);
-    tcase_add_test(tests, two_live_processes_of_one_name_are_both_heard);
-    tcase_add_test(tests, a_false_report_changes_nothing);
-    tcase_add_test(tests, a_true_report_is_confirmed_after_two_gaps);
-    tcase_add_test(tests, an_earlier_response_does_not_pass_a_check);
-    tcase_add_test(tests, old_process_is_rejected_and_reported_once);
-    tcase_add_test(tests, old_packets_do_not_affect_an_upgraded_node);
-    tcase_add_test(tests, replays_of_many_processes_evict_no_member);
-    tcase_add_test(tests, a_truncated_handshake_is_rejected);
-    tcase_add_loop_test(tests, no_schedule_breaks_the_invariant, 0, 20);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Reports as scripts and firmware write them. In these tables, ' stands for " and ~ for NUL.
 #include "daemon/register/store/report_text.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
@@ -39,6 +38,8 @@ static void expect_details(const char *details)
     ck_assert_str_eq(report.details, expected.bytes);
 }
 
+CASE("reports");
+
 static const struct {
     const char *payload;
     enum name_state state;
@@ -67,14 +68,13 @@ static const struct {
     {"{'gone':'lost','session':[]}", NAME_OFFLINE, 120, "{'skipped':['session']}"},
 };
 
-START_TEST(report_counts_without_its_bad_fields)
+TEST(report_counts_without_its_bad_fields, .loops = COUNT(accepted))
 {
     ck_assert_pstr_eq(parse(accepted[_i].payload, NULL), NULL);
     ck_assert_int_eq(report.message.state, accepted[_i].state);
     ck_assert_uint_eq(report.message.for_s, accepted[_i].for_s);
     expect_details(accepted[_i].details);
 }
-END_TEST
 
 static const char *const rejected[] = {"",
                                        "~{}",
@@ -86,12 +86,11 @@ static const char *const rejected[] = {"",
                                        "{'gone':true}",
                                        "{'gone':{}}"};
 
-START_TEST(unreadable_message_is_no_report)
+TEST(unreadable_message_is_no_report, .loops = COUNT(rejected))
 {
     ck_assert_ptr_nonnull(parse(rejected[_i], NULL));
     expect_details(strstr(rejected[_i], "gone") != NULL ? "{'skipped':['gone']}" : "");
 }
-END_TEST
 
 static const struct {
     const char *old, *payload, *details;
@@ -104,14 +103,13 @@ static const struct {
     {"{'ip':'a','skipped':['tags.b']}", "{'ip':'b'}", "{'ip':'b'}"},
 };
 
-START_TEST(skipped_field_is_named_until_it_is_corrected)
+TEST(skipped_field_is_named_until_it_is_corrected, .loops = COUNT(updates))
 {
     ck_assert_pstr_eq(parse(updates[_i].payload, updates[_i].old), NULL);
     expect_details(updates[_i].details);
 }
-END_TEST
 
-START_TEST(numeric_session_equals_its_text)
+TEST(numeric_session_equals_its_text)
 {
     parse("{'session':4711}", NULL);
     const uint32_t session = report.message.session;
@@ -119,30 +117,11 @@ START_TEST(numeric_session_equals_its_text)
     ck_assert_uint_ne(session, 0);
     ck_assert_uint_eq(report.message.session, session);
 }
-END_TEST
 
-START_TEST(tags_that_outgrow_the_row_are_skipped)
+TEST(tags_that_outgrow_the_row_are_skipped)
 {
     char payload[REPORT_MAX_BYTES + 1];
     snprintf(payload, sizeof payload, "{'ip':1,'tags':{'a':%01002d}}", 7);
     ck_assert_pstr_eq(parse(payload, NULL), NULL);
     expect_details("{'ip':'1','skipped':['tags']}");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("report_text");
-    TCase *tests = tcase_create("reports");
-    tcase_add_loop_test(tests, report_counts_without_its_bad_fields, 0, COUNT(accepted));
-    tcase_add_loop_test(tests, unreadable_message_is_no_report, 0, COUNT(rejected));
-    tcase_add_loop_test(tests, skipped_field_is_named_until_it_is_corrected, 0, COUNT(updates));
-    tcase_add_test(tests, numeric_session_equals_its_text);
-    tcase_add_test(tests, tags_that_outgrow_the_row_are_skipped);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

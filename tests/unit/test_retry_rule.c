@@ -2,9 +2,7 @@
 // The pauses of a notifier.
 #include "base/util/time_units.h"
 #include "daemon/hooks/retry_rule.h"
-
-#include <check.h>
-#include <stdlib.h>
+#include "harness/test.h"
 
 enum { OTHER_EVENT = -1, ATTEMPTS = 7 };
 
@@ -15,6 +13,8 @@ static struct retry_rule rule_of(int interval_s)
     }
     return (struct retry_rule){.is_for_alerts = true, .interval_ns = interval_s * NS_PER_S};
 }
+
+CASE("pauses");
 
 static const struct {
     int interval_s;
@@ -33,7 +33,7 @@ static const struct {
     {0, {true, 2000}, {0.5, 1, 2, 4, 8, 16, 30}},
 };
 
-START_TEST(each_message_has_the_same_series_of_pauses)
+TEST(each_message_has_the_same_series_of_pauses, .loops = (int)(sizeof series / sizeof *series))
 {
     struct retry_rule rule = rule_of(series[_i].interval_s);
     for (int message = 0; message < 2; message++) {
@@ -44,9 +44,8 @@ START_TEST(each_message_has_the_same_series_of_pauses)
         ck_assert_int_eq(retry_rule_end(&rule, 0), 0);
     }
 }
-END_TEST
 
-START_TEST(only_possible_copies_lengthen_the_long_pause)
+TEST(only_possible_copies_lengthen_the_long_pause)
 {
     struct retry_rule rule = rule_of(86400);
     const struct retry_failure refused = {0}, doubtful = {.may_have_arrived = true};
@@ -60,28 +59,10 @@ START_TEST(only_possible_copies_lengthen_the_long_pause)
     ck_assert_int_eq(retry_rule_fail(&rule, doubtful), 86400 * NS_PER_S);
     ck_assert_int_eq(retry_rule_fail(&rule, refused), 30 * NS_PER_S);
 }
-END_TEST
 
-START_TEST(retry_after_of_an_abandoned_message_delays_the_next)
+TEST(retry_after_of_an_abandoned_message_delays_the_next)
 {
     struct retry_rule alerts = rule_of(360), other = rule_of(OTHER_EVENT);
     ck_assert_int_eq(retry_rule_end(&alerts, 2000), 360 * NS_PER_S);
     ck_assert_int_eq(retry_rule_end(&other, 2000), 2000 * NS_PER_S);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("retry_rule");
-    TCase *tests = tcase_create("pauses");
-    tcase_add_loop_test(tests, each_message_has_the_same_series_of_pauses, 0,
-                        (int)(sizeof series / sizeof *series));
-    tcase_add_test(tests, only_possible_copies_lengthen_the_long_pause);
-    tcase_add_test(tests, retry_after_of_an_abandoned_message_delays_the_next);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
