@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The ring by itself: turns and what they drop (F1), filling up (F2), cutting short. A ring is
 // written as letters, newest first.
-#include <check.h>
 
 #include "core/base/ring.h"
-
-#include <stdlib.h>
+#include "harness/test.h"
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
 
@@ -30,7 +28,9 @@ static const char *letters_of(const struct ring *ring)
 
 // --- Places ------------------------------------------------------------------------------------
 
-START_TEST(beyond_the_end_nobody_stands)
+CASE("ring");
+
+TEST(beyond_the_end_nobody_stands)
 {
     struct ring ring = ring_of("abc");
     ck_assert_uint_eq(ring_at(&ring, 0), 'a');
@@ -39,9 +39,8 @@ START_TEST(beyond_the_end_nobody_stands)
     ck_assert_uint_eq(ring_at(&ring, 2), NODE_ABSENT);
     ck_assert_uint_eq(ring_at(&ring, RING_MAX), NODE_ABSENT);
 }
-END_TEST
 
-START_TEST(a_node_is_found_at_its_place_or_not_at_all)
+TEST(a_node_is_found_at_its_place_or_not_at_all)
 {
     struct ring ring = ring_of("abc");
     ck_assert_int_eq(ring_find(&ring, 'a'), 0);
@@ -50,7 +49,6 @@ START_TEST(a_node_is_found_at_its_place_or_not_at_all)
     ring_truncate(&ring, 2);
     ck_assert_int_eq(ring_find(&ring, 'c'), -1);
 }
-END_TEST
 
 // --- F1: turns ---------------------------------------------------------------------------------
 
@@ -75,23 +73,21 @@ static const struct {
     {"ab", 'a', "a"},
 };
 
-START_TEST(f1_a_turn_moves_the_sender_to_the_front)
+TEST(f1_a_turn_moves_the_sender_to_the_front, .loops = COUNT(turns))
 {
     struct ring ring = ring_of(turns[_i].ring);
     ring_move_to_front(&ring, (node_id)turns[_i].sender, 5);
     ck_assert_str_eq(letters_of(&ring), turns[_i].becomes);
 }
-END_TEST
 
-START_TEST(f1_a_ring_longer_than_its_size_is_cut)
+TEST(f1_a_ring_longer_than_its_size_is_cut)
 {
     struct ring ring = ring_of("abcdefg");
     ring_move_to_front(&ring, 'x', 3);
     ck_assert_str_eq(letters_of(&ring), "xab");
 }
-END_TEST
 
-START_TEST(f1_nodes_that_are_gone_fade_out)
+TEST(f1_nodes_that_are_gone_fade_out)
 {
     struct ring ring = ring_of("abcde"); // c, d and e are gone
     ring_move_to_front(&ring, 'b', 5);
@@ -101,7 +97,6 @@ START_TEST(f1_nodes_that_are_gone_fade_out)
     ring_move_to_front(&ring, 'a', 5);
     ck_assert_str_eq(letters_of(&ring), "ab");
 }
-END_TEST
 
 static struct ring longest_ring(void)
 {
@@ -112,7 +107,7 @@ static struct ring longest_ring(void)
     return ring;
 }
 
-START_TEST(f1_the_longest_ring_drops_its_last_for_a_newcomer)
+TEST(f1_the_longest_ring_drops_its_last_for_a_newcomer)
 {
     struct {
         struct ring ring;
@@ -126,9 +121,8 @@ START_TEST(f1_the_longest_ring_drops_its_last_for_a_newcomer)
     }
     ck_assert_uint_eq(longest.behind, 77); // untouched
 }
-END_TEST
 
-START_TEST(f1_the_last_of_the_longest_ring_drops_nobody)
+TEST(f1_the_last_of_the_longest_ring_drops_nobody)
 {
     struct ring ring = longest_ring();
     ring_move_to_front(&ring, RING_MAX - 1, RING_MAX);
@@ -136,7 +130,6 @@ START_TEST(f1_the_last_of_the_longest_ring_drops_nobody)
     ck_assert_uint_eq(ring.ids[0], RING_MAX - 1);
     ck_assert_uint_eq(ring.ids[RING_MAX - 1], RING_MAX - 2);
 }
-END_TEST
 
 // --- Filling up, cutting short -------------------------------------------------------------------
 
@@ -151,15 +144,14 @@ static const struct {
     {"ab", "cd", 2, "ab"},     {"", "ab", 5, "ab"}, {"ab", "", 5, "ab"},
 };
 
-START_TEST(f2_a_ring_is_filled_up_with_the_rest_of_another)
+TEST(f2_a_ring_is_filled_up_with_the_rest_of_another, .loops = COUNT(fills))
 {
     struct ring ring = ring_of(fills[_i].ring), rest = ring_of(fills[_i].rest);
     ring_fill(&ring, &rest, fills[_i].size);
     ck_assert_str_eq(letters_of(&ring), fills[_i].becomes);
 }
-END_TEST
 
-START_TEST(a_ring_is_cut_from_its_end_only_when_too_long)
+TEST(a_ring_is_cut_from_its_end_only_when_too_long)
 {
     struct ring ring = ring_of("abc");
     ring_truncate(&ring, 3);
@@ -168,27 +160,4 @@ START_TEST(a_ring_is_cut_from_its_end_only_when_too_long)
     ck_assert_str_eq(letters_of(&ring), "abc");
     ring_truncate(&ring, 2);
     ck_assert_str_eq(letters_of(&ring), "ab");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("ring");
-    TCase *tcase = tcase_create("ring");
-    tcase_add_test(tcase, beyond_the_end_nobody_stands);
-    tcase_add_test(tcase, a_node_is_found_at_its_place_or_not_at_all);
-    tcase_add_loop_test(tcase, f1_a_turn_moves_the_sender_to_the_front, 0, COUNT(turns));
-    tcase_add_test(tcase, f1_a_ring_longer_than_its_size_is_cut);
-    tcase_add_test(tcase, f1_nodes_that_are_gone_fade_out);
-    tcase_add_test(tcase, f1_the_longest_ring_drops_its_last_for_a_newcomer);
-    tcase_add_test(tcase, f1_the_last_of_the_longest_ring_drops_nobody);
-    tcase_add_loop_test(tcase, f2_a_ring_is_filled_up_with_the_rest_of_another, 0, COUNT(fills));
-    tcase_add_test(tcase, a_ring_is_cut_from_its_end_only_when_too_long);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The settled roster: views (S1), the index (S2), and what gives it up. With the defaults the
 // settle time is 16.92 s, and an index lapses 15.25 s after it was last confirmed.
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static struct script *s;
@@ -64,13 +63,16 @@ static void alone_and_tagged(void)
 
 // --- M5: left out of a crowd ---------------------------------------------------------------------
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("M5: in a crowd");
+
 // 60 others are there, and a view names so many of them. Each draw is a half.
 static const struct {
     int named;
     const char *says;
 } crowds[] = {{60, "5.750 > vers"}, {29, "5.750 > vers"}, {28, "6.500 > vers"}};
 
-START_TEST(m5_nodes_that_are_left_out_spread_by_their_own_number)
+TEST(m5_nodes_that_are_left_out_spread_by_their_own_number, .loops = sizeof crowds / sizeof *crowds)
 {
     static const double halves[] = {0.5, 0.5};
     char name[16], members[512] = "a b";
@@ -89,9 +91,10 @@ START_TEST(m5_nodes_that_are_left_out_spread_by_their_own_number)
     at(s, 7);
     ck_assert_ptr_nonnull(strstr(transcript(s), crowds[_i].says));
 }
-END_TEST
 
 // --- S1: views -----------------------------------------------------------------------------------
+
+CASE("S1: views");
 
 // A view of m, b, a that comes after (7, a), which has a, m, b; and the next one, without b.
 static const struct {
@@ -105,7 +108,7 @@ static const struct {
 
 // m holds before it may have an index (S2): the others keep theirs, if the view is settled for
 // them.
-START_TEST(s1_who_has_come_and_holds_says_that_a_view_is_settled_as_another_has_said)
+TEST(s1_who_has_come_and_holds_says_that_a_view_is_settled_as_another_has_said, .loops = 3)
 {
     at(s, 1);
     link_up(s);
@@ -120,9 +123,9 @@ START_TEST(s1_who_has_come_and_holds_says_that_a_view_is_settled_as_another_has_
     at(s, 6.3);
     expect_line(s, _i < 2 ? "> view 5 by a: a m" : "> view 5 by a settled: a m");
 }
-END_TEST
 
-START_TEST(s1_the_higher_number_stands_and_of_equal_ones_the_name_that_sorts_last)
+TEST(s1_the_higher_number_stands_and_of_equal_ones_the_name_that_sorts_last,
+     .loops = sizeof second / sizeof *second)
 {
     settled();
     hear_view(s, second[_i].view, second[_i].publisher, false, "m b a");
@@ -130,27 +133,24 @@ START_TEST(s1_the_higher_number_stands_and_of_equal_ones_the_name_that_sorts_las
     at(s, 27);
     expect_line(s, second[_i].next);
 }
-END_TEST
 
-START_TEST(s1_the_first_number_of_one_who_heard_of_no_view_is_1)
+TEST(s1_the_first_number_of_one_who_heard_of_no_view_is_1)
 {
     at(s, 1);
     link_up(s);
     at(s, 7);
     expect_line(s, "> view 1 by m: m");
 }
-END_TEST
 
-START_TEST(s1_the_next_number_is_one_above_the_highest_heard)
+TEST(s1_the_next_number_is_one_above_the_highest_heard)
 {
     alone_and_tagged();
     hear_view(s, 41, "q", false, "q");
     at(s, 9);
     expect_line(s, "> view 42 by m: q m");
 }
-END_TEST
 
-START_TEST(s1_a_member_keeps_its_place_and_new_ones_are_appended_by_name)
+TEST(s1_a_member_keeps_its_place_and_new_ones_are_appended_by_name)
 {
     alone_and_tagged();
     hear_view(s, 4, "z", false, "z m y");
@@ -160,19 +160,17 @@ START_TEST(s1_a_member_keeps_its_place_and_new_ones_are_appended_by_name)
     at(s, 9);
     expect_line(s, "> view 5 by m: m y b x");
 }
-END_TEST
 
 // A publisher that began anew numbers its views from 1 again, and may come to a number twice.
-START_TEST(s1_a_view_of_the_same_number_with_other_members_is_another_view)
+TEST(s1_a_view_of_the_same_number_with_other_members_is_another_view)
 {
     settled();
     hear_view(s, 7, "a", true, "m a b");
     expect(s, "18.000   S1: a\n"
               "18.000 settling\n");
 }
-END_TEST
 
-START_TEST(s1_a_lower_view_is_answered_with_mine_once_in_two_gap)
+TEST(s1_a_lower_view_is_answered_with_mine_once_in_two_gap)
 {
     with_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
@@ -186,10 +184,9 @@ START_TEST(s1_a_lower_view_is_answered_with_mine_once_in_two_gap)
     at(s, 8);
     expect_line(s, "> view 7 by a: a m b");
 }
-END_TEST
 
 // There may be hundreds, who would answer as one.
-START_TEST(s1_who_is_outside_the_ring_answers_later_and_by_chance)
+TEST(s1_who_is_outside_the_ring_answers_later_and_by_chance)
 {
     with_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
@@ -201,9 +198,8 @@ START_TEST(s1_who_is_outside_the_ring_answers_later_and_by_chance)
     at(s, 5.3);
     expect_line(s, "> view 7 by a: a m b");
 }
-END_TEST
 
-START_TEST(s1_who_hears_the_answer_of_another_is_silent)
+TEST(s1_who_hears_the_answer_of_another_is_silent)
 {
     with_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
@@ -214,10 +210,11 @@ START_TEST(s1_who_hears_the_answer_of_another_is_silent)
     at(s, 8);
     ck_assert(strstr(transcript(s), "> view") == NULL);
 }
-END_TEST
+
+CASE("S1: the holder publishes");
 
 // Whoever said that view may never have heard that b has left.
-START_TEST(s1_a_view_that_names_one_that_has_left_is_answered_with_its_successor)
+TEST(s1_a_view_that_names_one_that_has_left_is_answered_with_its_successor)
 {
     with_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
@@ -232,7 +229,6 @@ START_TEST(s1_a_view_that_names_one_that_has_left_is_answered_with_its_successor
     at(s, 7.5);
     expect_line(s, "> view 8 by m: a m");
 }
-END_TEST
 
 static void the_successor_is_heard(void)
 {
@@ -255,7 +251,8 @@ static void (*const reasons_for_silence[])(void) = {
     this_node_is_disabled,
 };
 
-START_TEST(s1_not_when_that_is_no_longer_needed)
+TEST(s1_not_when_that_is_no_longer_needed,
+     .loops = sizeof reasons_for_silence / sizeof *reasons_for_silence)
 {
     with_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
@@ -266,7 +263,8 @@ START_TEST(s1_not_when_that_is_no_longer_needed)
     at(s, 8);
     ck_assert(strstr(transcript(s), "> view 8 by m") == NULL);
 }
-END_TEST
+
+CASE("S1: views");
 
 // Or one message would leave a group without a roster for good.
 static const struct {
@@ -276,18 +274,20 @@ static const struct {
     {"q", "> view 9007199254740992 by q: q m"},
 };
 
-START_TEST(s1_the_highest_number_of_all_is_not_exceeded_and_its_view_is_no_lower)
+TEST(s1_the_highest_number_of_all_is_not_exceeded_and_its_view_is_no_lower,
+     .loops = sizeof highest / sizeof *highest)
 {
     alone_and_tagged();
     hear_view(s, VIEW_MAX, highest[_i].publisher, false, highest[_i].publisher);
     at(s, 9);
     expect_line(s, highest[_i].next);
 }
-END_TEST
 
 // --- S1: the holder publishes --------------------------------------------------------------------
 
-START_TEST(s1_at_its_tag_and_when_it_has_settled_and_at_every_renewal)
+CASE("S1: the holder publishes");
+
+TEST(s1_at_its_tag_and_when_it_has_settled_and_at_every_renewal)
 {
     alone_and_tagged();
     at(s, 32);
@@ -307,9 +307,8 @@ START_TEST(s1_at_its_tag_and_when_it_has_settled_and_at_every_renewal)
               "31.240 slot m: m\n"
               "31.240 > view 1 by m settled: m\n");
 }
-END_TEST
 
-START_TEST(s1_who_comes_or_goes_makes_a_new_view_at_once)
+TEST(s1_who_comes_or_goes_makes_a_new_view_at_once)
 {
     alone_and_tagged();
     at(s, 9);
@@ -319,9 +318,8 @@ START_TEST(s1_who_comes_or_goes_makes_a_new_view_at_once)
     gone(s, "a");
     expect_line(s, "> view 3 by m: m");
 }
-END_TEST
 
-START_TEST(s1_but_not_more_than_one_in_a_gap)
+TEST(s1_but_not_more_than_one_in_a_gap)
 {
     alone_and_tagged(); // it published at 6.25
     hear_vers(s, "a", 5);
@@ -332,27 +330,24 @@ START_TEST(s1_but_not_more_than_one_in_a_gap)
     expect(s, "7.750 > view 2 by m: m a b\n"
               "7.750 roster 2 by m: m a b\n");
 }
-END_TEST
 
-START_TEST(s1_it_repeats_the_view_of_another_that_is_true)
+TEST(s1_it_repeats_the_view_of_another_that_is_true)
 {
     with_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
     at(s, 12);
     expect_line(s, "> view 7 by a: a m b");
 }
-END_TEST
 
-START_TEST(s1_it_says_settled_while_it_has_its_index)
+TEST(s1_it_says_settled_while_it_has_its_index)
 {
     settled(); // another has said so, though this node has come a moment ago
     at(s, 27);
     expect_line(s, "> view 7 by a settled: a m b");
 }
-END_TEST
 
 // m came at 1, so that it has no index before 16.25 (S2); it is tagged sooner.
-START_TEST(s1_it_says_settled_when_another_has_said_so_since_the_view_changed)
+TEST(s1_it_says_settled_when_another_has_said_so_since_the_view_changed, .loops = 2)
 {
     with_a_and_b();
     hear_view(s, 7, "a", _i != 1, "a m b");
@@ -362,9 +357,8 @@ START_TEST(s1_it_says_settled_when_another_has_said_so_since_the_view_changed)
     ck_assert(is_tagged(s));
     expect_line(s, _i == 0 ? "> view 7 by a: a m b" : "> view 7 by a settled: a m b");
 }
-END_TEST
 
-START_TEST(s1_who_does_not_hold_publishes_nothing)
+TEST(s1_who_does_not_hold_publishes_nothing)
 {
     with_a_and_b();
     hear_vers(s, "c", 5);
@@ -372,9 +366,8 @@ START_TEST(s1_who_does_not_hold_publishes_nothing)
     at(s, 9);
     ck_assert(strstr(transcript(s), "> view") == NULL);
 }
-END_TEST
 
-START_TEST(s1_a_longer_settle_time_is_kept)
+TEST(s1_a_longer_settle_time_is_kept)
 {
     script_config(s)->settle_ns = 30 * NS_PER_S;
     alone_and_tagged();
@@ -383,18 +376,16 @@ START_TEST(s1_a_longer_settle_time_is_kept)
     at(s, 36.3);
     expect_line(s, "settled 1/1 1 by m: m");
 }
-END_TEST
 
-START_TEST(s1_a_settle_time_that_is_too_short_is_not)
+TEST(s1_a_settle_time_that_is_too_short_is_not)
 {
     script_config(s)->settle_ns = NS_PER_S;
     alone_and_tagged();
     at(s, 23.1);
     ck_assert(strstr(transcript(s), "settled") == NULL);
 }
-END_TEST
 
-START_TEST(s1_a_view_that_does_not_fit_is_not_published_and_noted_once)
+TEST(s1_a_view_that_does_not_fit_is_not_published_and_noted_once)
 {
     script_config(s)->packet_max = 101;
     alone_and_tagged();
@@ -405,10 +396,9 @@ START_TEST(s1_a_view_that_does_not_fit_is_not_published_and_noted_once)
     const char *text = transcript(s);
     ck_assert(strstr(text, "S1") == NULL && strstr(text, "> view") == NULL);
 }
-END_TEST
 
 // The name of whoever published it first is the longer one.
-START_TEST(s1_a_view_that_does_not_fit_any_longer_is_followed_by_one_that_does)
+TEST(s1_a_view_that_does_not_fit_any_longer_is_followed_by_one_that_does)
 {
     script_config(s)->view_max = 118;
     join(s, "ab", hear_ping, 0, "a b");
@@ -416,18 +406,16 @@ START_TEST(s1_a_view_that_does_not_fit_any_longer_is_followed_by_one_that_does)
     at(s, 14);
     expect_line(s, "> view 8 by m: a m b");
 }
-END_TEST
 
-START_TEST(s1_python_nodes_are_no_members)
+TEST(s1_python_nodes_are_no_members)
 {
     alone_and_tagged();
     hear_init(s, "p");
     at(s, 9);
     ck_assert(strstr(transcript(s), "> view") == NULL);
 }
-END_TEST
 
-START_TEST(without_a_roster_nothing_is_sent_or_told)
+TEST(without_a_roster_nothing_is_sent_or_told)
 {
     script_config(s)->has_roster = false;
     alone_and_tagged();
@@ -436,11 +424,12 @@ START_TEST(without_a_roster_nothing_is_sent_or_told)
     const char *text = transcript(s);
     ck_assert(strstr(text, "view") == NULL && strstr(text, "settl") == NULL);
 }
-END_TEST
 
 // --- S2: the index -------------------------------------------------------------------------------
 
-START_TEST(s2_settling_is_told_once_at_the_start)
+CASE("S2: the index");
+
+TEST(s2_settling_is_told_once_at_the_start)
 {
     at(s, 1);
     link_up(s);
@@ -451,9 +440,8 @@ START_TEST(s2_settling_is_told_once_at_the_start)
     link_up(s);
     ck_assert(strstr(transcript(s), "settling") == NULL);
 }
-END_TEST
 
-START_TEST(s2_a_view_that_is_not_settled_gives_none)
+TEST(s2_a_view_that_is_not_settled_gives_none)
 {
     with_a_and_b_for_long();
     hear_view(s, 7, "a", false, "a m b");
@@ -461,10 +449,9 @@ START_TEST(s2_a_view_that_is_not_settled_gives_none)
     hear_view(s, 7, "a", true, "a m b");
     expect(s, "18.000 settled 2/3 7 by a: a m b\n");
 }
-END_TEST
 
 // 15.25 s after that, with views of before or without.
-START_TEST(s2_after_a_link_up_it_waits_for_those_who_settled_meanwhile)
+TEST(s2_after_a_link_up_it_waits_for_those_who_settled_meanwhile, .loops = 2)
 {
     settled();
     enable(s, false);
@@ -483,9 +470,8 @@ START_TEST(s2_after_a_link_up_it_waits_for_those_who_settled_meanwhile)
     hear_view(s, 7 + _i, "a", true, "a m b");
     ck_assert(strstr(transcript(s), "settled 2/3") != NULL);
 }
-END_TEST
 
-START_TEST(s2_the_first_link_up_is_no_exception)
+TEST(s2_the_first_link_up_is_no_exception)
 {
     with_a_and_b();
     enable(s, false);
@@ -501,7 +487,6 @@ START_TEST(s2_the_first_link_up_is_no_exception)
     hear_view(s, 7, "a", true, "a m b");
     ck_assert(strstr(transcript(s), "settled 2/3") != NULL);
 }
-END_TEST
 
 // b's turn of 25.5 brings a view by 32.42, or none. The index of 18 lasts until 33.25.
 static const struct {
@@ -511,7 +496,8 @@ static const struct {
 } views_of_b[] = {{0, "", true},      {32.4, "b", false}, {25.6, "a", true},
                   {32.43, "b", true}, {28, "b", false},   {32.4, "", true}};
 
-START_TEST(s2_a_turn_of_ours_that_brings_no_view_is_a_doubt)
+TEST(s2_a_turn_of_ours_that_brings_no_view_is_a_doubt,
+     .loops = sizeof views_of_b / sizeof *views_of_b)
 {
     settled();
     enable(s, false); // else m has the next turn
@@ -529,7 +515,6 @@ START_TEST(s2_a_turn_of_ours_that_brings_no_view_is_a_doubt)
     at(s, 33);
     ck_assert_int_eq(has_line(transcript(s), "settling"), views_of_b[_i].is_missed);
 }
-END_TEST
 
 static void b_is_gone(void)
 {
@@ -554,7 +539,8 @@ static void the_link_is_down(void)
 static void (*const ends_of_turn[])(void) = {b_is_gone, b_gives_its_turn_to_a, b_cannot_lead,
                                              the_link_is_down};
 
-START_TEST(s2_no_view_is_missed_of_a_turn_that_is_over)
+TEST(s2_no_view_is_missed_of_a_turn_that_is_over,
+     .loops = sizeof ends_of_turn / sizeof *ends_of_turn)
 {
     with_a_and_b();
     enable(s, false); // else m has the next turn
@@ -565,9 +551,8 @@ START_TEST(s2_no_view_is_missed_of_a_turn_that_is_over)
     at(s, 17);
     ck_assert(strstr(transcript(s), "S2: b") == NULL);
 }
-END_TEST
 
-START_TEST(s2_nor_of_a_python_node)
+TEST(s2_nor_of_a_python_node)
 {
     settled();
     enable(s, false); // else m has the next turn
@@ -577,9 +562,8 @@ START_TEST(s2_nor_of_a_python_node)
     at(s, 33.95);
     ck_assert(strstr(transcript(s), "S2: p") == NULL);
 }
-END_TEST
 
-START_TEST(s2_a_beacon_that_its_hist_overtook_begins_a_turn_too)
+TEST(s2_a_beacon_that_its_hist_overtook_begins_a_turn_too)
 {
     with_a_and_b();
     enable(s, false);
@@ -591,10 +575,9 @@ START_TEST(s2_a_beacon_that_its_hist_overtook_begins_a_turn_too)
     at(s, 23.5);
     expect_line(s, "  S2: b");
 }
-END_TEST
 
 // With a cycle of 5 gap the next turn begins before the view's time is over.
-START_TEST(s2_with_a_short_cycle_the_next_turn_shows_that_the_last_brought_no_view)
+TEST(s2_with_a_short_cycle_the_next_turn_shows_that_the_last_brought_no_view)
 {
     script_config(s)->params.cycle_ns = INT64_C(7500000000);
     join(s, "ab", hear_ping, 0, "a b");
@@ -603,10 +586,9 @@ START_TEST(s2_with_a_short_cycle_the_next_turn_shows_that_the_last_brought_no_vi
     hear_ping(s, 0, "b a");
     expect_line(s, "  S2: a");
 }
-END_TEST
 
 // The regular turn lasts 6 s, but a's beacon at 2 may have taken a gap longer to arrive than b's.
-START_TEST(s2_latency_does_not_hide_a_missed_view)
+TEST(s2_latency_does_not_hide_a_missed_view, .loops = 2)
 {
     script_config(s)->params.cycle_ns = INT64_C(7500000000);
     join(s, "ab", hear_ping, 0, "a b");
@@ -615,10 +597,9 @@ START_TEST(s2_latency_does_not_hide_a_missed_view)
     hear_ping(s, 0, "b a");
     ck_assert_int_eq(has_line(transcript(s), "  S2: a"), _i == 1);
 }
-END_TEST
 
 // a's turns are at 2, 18 and 34, b's are between them.
-START_TEST(s2_it_is_said_once_until_a_view_has_come)
+TEST(s2_it_is_said_once_until_a_view_has_come, .loops = 2)
 {
     with_a_and_b();
     at(s, 10);
@@ -637,7 +618,6 @@ START_TEST(s2_it_is_said_once_until_a_view_has_come)
     at(s, 41);
     ck_assert_int_eq(strstr(transcript(s), "S2: a") != NULL, _i == 1);
 }
-END_TEST
 
 // b's turns of 10 and 27 bring no view.
 static const struct {
@@ -645,7 +625,8 @@ static const struct {
     bool settles;
 } divided[] = {{NULL, false}, {b_cannot_lead, true}};
 
-START_TEST(s2_nobody_has_an_index_while_a_member_that_leads_is_not_heard_in_the_channel)
+TEST(s2_nobody_has_an_index_while_a_member_that_leads_is_not_heard_in_the_channel,
+     .loops = sizeof divided / sizeof *divided)
 {
     settled();
     enable(s, false);
@@ -663,9 +644,8 @@ START_TEST(s2_nobody_has_an_index_while_a_member_that_leads_is_not_heard_in_the_
     hear_view_in_turn(s, 7, "a", "a", "a m b");
     ck_assert_int_eq(has_line(transcript(s), "settled 2/3 7 by a: a m b"), divided[_i].settles);
 }
-END_TEST
 
-START_TEST(s2_a_holder_waits_quietly_until_the_channel_is_whole)
+TEST(s2_a_holder_waits_quietly_until_the_channel_is_whole)
 {
     settled();
     at(s, 27);
@@ -681,7 +661,8 @@ START_TEST(s2_a_holder_waits_quietly_until_the_channel_is_whole)
               "68.050 slot m: m b\n"
               "68.050 > view 7 by a: a m b\n");
 }
-END_TEST
+
+CASE("F6: members");
 
 // F6: h goes on alone twice, before anybody's time.
 static void find_h_deaf(void)
@@ -699,7 +680,7 @@ static void find_h_deaf(void)
     hear_ping(s, 0, "h");
 }
 
-START_TEST(f6_a_deaf_node_is_no_member)
+TEST(f6_a_deaf_node_is_no_member)
 {
     find_h_deaf();
     const char *text = transcript(s);
@@ -710,9 +691,8 @@ START_TEST(f6_a_deaf_node_is_no_member)
     ck_assert_msg(has_line(text, "> view 1 by m: m"), "%s", text);
     ck_assert(strstr(text, "join h") == NULL);
 }
-END_TEST
 
-START_TEST(f6_its_views_count_for_nothing)
+TEST(f6_its_views_count_for_nothing)
 {
     find_h_deaf();
     at(s, 40);
@@ -720,7 +700,6 @@ START_TEST(f6_its_views_count_for_nothing)
     hear_view(s, 9, "h", true, "h");
     expect(s, "40.000   F6: h\n");
 }
-END_TEST
 
 static void h_starts(void)
 {
@@ -746,7 +725,8 @@ static const struct {
                         {20, h_says_vers_late, false},
                         {32, h_says_vers_late, true}};
 
-START_TEST(f6_it_is_a_member_again_when_it_hears)
+TEST(f6_it_is_a_member_again_when_it_hears,
+     .loops = sizeof ends_of_deafness / sizeof *ends_of_deafness)
 {
     find_h_deaf();
     at(s, ends_of_deafness[_i].at);
@@ -754,18 +734,18 @@ START_TEST(f6_it_is_a_member_again_when_it_hears)
     ends_of_deafness[_i].happens();
     ck_assert_int_eq(has_line(transcript(s), "join h returned"), ends_of_deafness[_i].returns);
 }
-END_TEST
 
-START_TEST(s2_nor_one_that_names_somebody_who_has_left)
+CASE("S2: the index");
+
+TEST(s2_nor_one_that_names_somebody_who_has_left)
 {
     with_a_and_b_for_long();
     hear_left(s, "b", 5);
     hear_view(s, 7, "a", true, "a m b");
     expect(s, "18.000   S1: a\n");
 }
-END_TEST
 
-START_TEST(s2_nor_one_that_leaves_out_somebody_who_was_heard_since)
+TEST(s2_nor_one_that_leaves_out_somebody_who_was_heard_since)
 {
     with_a_and_b_for_long();
     hear_view(s, 7, "a", false, "a m");
@@ -774,9 +754,8 @@ START_TEST(s2_nor_one_that_leaves_out_somebody_who_was_heard_since)
     hear_view(s, 7, "a", true, "a m");
     expect(s, "");
 }
-END_TEST
 
-START_TEST(s2_nor_one_without_me_who_then_say_that_i_am_there)
+TEST(s2_nor_one_without_me_who_then_say_that_i_am_there)
 {
     with_a_and_b_for_long();
     at(s, 20);
@@ -786,9 +765,8 @@ START_TEST(s2_nor_one_without_me_who_then_say_that_i_am_there)
     expect(s, "20.000   S1: a\n"
               "20.000 > vers\n");
 }
-END_TEST
 
-START_TEST(s2_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard)
+TEST(s2_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard)
 {
     with_a_and_b_for_long();
     hear_view(s, 7, "a", true, "z a m b");
@@ -797,18 +775,16 @@ START_TEST(s2_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard)
     hear_vers(s, "z", 5); // as was said
     ck_assert(strstr(transcript(s), "settling") == NULL);
 }
-END_TEST
 
-START_TEST(s2_who_slept_takes_the_views_word_for_those_who_left)
+TEST(s2_who_slept_takes_the_views_word_for_those_who_left)
 {
     with_a_and_b_for_long();
     hear_view(s, 7, "a", true, "a m");
     expect(s, "18.000   S1: a\n"
               "18.000 settled 2/2 7 by a: a m\n");
 }
-END_TEST
 
-START_TEST(s2_the_place_in_a_new_view_counts_when_nobody_has_one_in_the_old_one)
+TEST(s2_the_place_in_a_new_view_counts_when_nobody_has_one_in_the_old_one)
 {
     settled();
     at(s, 19);
@@ -823,9 +799,8 @@ START_TEST(s2_the_place_in_a_new_view_counts_when_nobody_has_one_in_the_old_one)
     hear_view(s, 8, "b", true, "b a m");
     expect_line(s, "settled 3/3 8 by b: b a m");
 }
-END_TEST
 
-START_TEST(s2_it_lapses_when_nobody_confirms_it)
+TEST(s2_it_lapses_when_nobody_confirms_it)
 {
     settled();
     enable(s, false);
@@ -834,9 +809,8 @@ START_TEST(s2_it_lapses_when_nobody_confirms_it)
     at(s, 33.3);
     expect_line(s, "settling");
 }
-END_TEST
 
-START_TEST(s2_it_is_confirmed_without_a_word)
+TEST(s2_it_is_confirmed_without_a_word)
 {
     settled();
     enable(s, false);
@@ -848,9 +822,8 @@ START_TEST(s2_it_is_confirmed_without_a_word)
     at(s, 48.3);
     expect_line(s, "settling");
 }
-END_TEST
 
-START_TEST(s2_what_is_said_without_settled_does_not_confirm_it)
+TEST(s2_what_is_said_without_settled_does_not_confirm_it)
 {
     settled();
     enable(s, false);
@@ -861,7 +834,6 @@ START_TEST(s2_what_is_said_without_settled_does_not_confirm_it)
     at(s, 33.3);
     expect_line(s, "settling");
 }
-END_TEST
 
 static void link_falls(void)
 {
@@ -911,7 +883,7 @@ static void (*const doubts[])(void) = {
     another_view, a_lower_view,   it_stops,        new_parameters,
 };
 
-START_TEST(s2_the_first_doubt_ends_it)
+TEST(s2_the_first_doubt_ends_it, .loops = sizeof doubts / sizeof *doubts)
 {
     settled();
     at(s, 19);
@@ -921,7 +893,6 @@ START_TEST(s2_the_first_doubt_ends_it)
     doubts[_i]();
     ck_assert(strstr(transcript(s), "settling") == NULL);
 }
-END_TEST
 
 static void is_disabled(void)
 {
@@ -950,7 +921,7 @@ static void (*const certainties[])(void) = {
     hears_a_stranger,
 };
 
-START_TEST(s2_but_not_this)
+TEST(s2_but_not_this, .loops = sizeof certainties / sizeof *certainties)
 {
     settled();
     at(s, 19);
@@ -959,9 +930,8 @@ START_TEST(s2_but_not_this)
     at(s, 25);
     ck_assert(strstr(transcript(s), "settl") == NULL);
 }
-END_TEST
 
-START_TEST(s2_who_wakes_after_its_end_gives_it_up_before_anything_else)
+TEST(s2_who_wakes_after_its_end_gives_it_up_before_anything_else)
 {
     settled();
     sleep_until(s, 45);
@@ -970,9 +940,8 @@ START_TEST(s2_who_wakes_after_its_end_gives_it_up_before_anything_else)
     expect(s, "45.000   J4\n"
               "45.000 settling\n");
 }
-END_TEST
 
-START_TEST(s2_what_waited_while_it_slept_confirms_nothing)
+TEST(s2_what_waited_while_it_slept_confirms_nothing)
 {
     settled();
     sleep_until(s, 31);
@@ -982,10 +951,9 @@ START_TEST(s2_what_waited_while_it_slept_confirms_nothing)
     at(s, 33.3);
     expect_line(s, "settling");
 }
-END_TEST
 
 // The view comes a gap after its beacon, and so does a timer. This one is 0.2 s late.
-START_TEST(s2_a_view_after_a_late_timer_counts_from_its_beacon)
+TEST(s2_a_view_after_a_late_timer_counts_from_its_beacon)
 {
     settled();
     enable(s, false);
@@ -998,9 +966,8 @@ START_TEST(s2_a_view_after_a_late_timer_counts_from_its_beacon)
     at(s, 40.8);
     expect_line(s, "settling");
 }
-END_TEST
 
-START_TEST(s2_a_beacon_that_has_waited_too_renews_nothing)
+TEST(s2_a_beacon_that_has_waited_too_renews_nothing)
 {
     settled();
     sleep_until(s, 31);
@@ -1011,10 +978,9 @@ START_TEST(s2_a_beacon_that_has_waited_too_renews_nothing)
     at(s, 33.3);
     expect_line(s, "settling");
 }
-END_TEST
 
 // With a lease, and without.
-START_TEST(s2_what_comes_after_a_long_silence_may_have_waited)
+TEST(s2_what_comes_after_a_long_silence_may_have_waited, .loops = 2)
 {
     script_config(s)->lease_ns = _i * NS_PER_S;
     settled();
@@ -1031,9 +997,8 @@ START_TEST(s2_what_comes_after_a_long_silence_may_have_waited)
     hear_view(s, 7, "a", true, "a m b");
     expect(s, "34.900 settled 2/3 7 by a: a m b\n");
 }
-END_TEST
 
-START_TEST(s2_slow_backlog_gives_no_index_until_acknowledged)
+TEST(s2_slow_backlog_gives_no_index_until_acknowledged)
 {
     script_config(s)->lease_ns = 5 * NS_PER_S;
     settled();
@@ -1048,9 +1013,8 @@ START_TEST(s2_slow_backlog_gives_no_index_until_acknowledged)
     hear_view(s, 7, "a", true, "a m b");
     expect(s, "36.000 settled 2/3 7 by a: a m b\n");
 }
-END_TEST
 
-START_TEST(s2_nothing_has_waited_in_a_link_that_was_proven_meanwhile)
+TEST(s2_nothing_has_waited_in_a_link_that_was_proven_meanwhile)
 {
     script_config(s)->lease_ns = 5 * NS_PER_S;
     settled();
@@ -1062,11 +1026,10 @@ START_TEST(s2_nothing_has_waited_in_a_link_that_was_proven_meanwhile)
     hear_view(s, 7, "a", true, "a m b");
     expect(s, "33.300 settled 2/3 7 by a: a m b\n");
 }
-END_TEST
 
 // m introduces itself by the 26th turn: by then it has said nothing for (3 members + 2) * 5 turns,
 // of ten seconds here.
-START_TEST(h4_a_member_without_turns_says_now_and_then_that_it_is_there)
+TEST(h4_a_member_without_turns_says_now_and_then_that_it_is_there)
 {
     settled();
     set_value(s, -1);
@@ -1082,109 +1045,4 @@ START_TEST(h4_a_member_without_turns_says_now_and_then_that_it_is_there)
     hear_view(s, 7, "a", true, "a m b");
     at(s, 281);
     expect_line(s, "> vers");
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_index_tests(TCase *s2)
-{
-    tcase_add_test(s2, s2_settling_is_told_once_at_the_start);
-    tcase_add_test(s2, s2_a_view_that_is_not_settled_gives_none);
-    tcase_add_loop_test(s2, s2_after_a_link_up_it_waits_for_those_who_settled_meanwhile, 0, 2);
-    tcase_add_test(s2, s2_the_first_link_up_is_no_exception);
-    tcase_add_loop_test(s2, s2_a_turn_of_ours_that_brings_no_view_is_a_doubt, 0,
-                        sizeof views_of_b / sizeof *views_of_b);
-    tcase_add_loop_test(s2, s2_no_view_is_missed_of_a_turn_that_is_over, 0,
-                        sizeof ends_of_turn / sizeof *ends_of_turn);
-    tcase_add_test(s2, s2_a_beacon_that_its_hist_overtook_begins_a_turn_too);
-    tcase_add_test(s2, s2_nor_of_a_python_node);
-    tcase_add_test(s2, s2_with_a_short_cycle_the_next_turn_shows_that_the_last_brought_no_view);
-    tcase_add_loop_test(s2, s2_latency_does_not_hide_a_missed_view, 0, 2);
-    tcase_add_loop_test(
-        s2, s2_nobody_has_an_index_while_a_member_that_leads_is_not_heard_in_the_channel, 0,
-        sizeof divided / sizeof *divided);
-    tcase_add_test(s2, s2_a_holder_waits_quietly_until_the_channel_is_whole);
-    tcase_add_loop_test(s2, s2_it_is_said_once_until_a_view_has_come, 0, 2);
-    tcase_add_test(s2, s2_nor_one_that_names_somebody_who_has_left);
-    tcase_add_test(s2, s2_nor_one_that_leaves_out_somebody_who_was_heard_since);
-    tcase_add_test(s2, s2_nor_one_without_me_who_then_say_that_i_am_there);
-    tcase_add_test(s2, s2_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard);
-    tcase_add_test(s2, s2_who_slept_takes_the_views_word_for_those_who_left);
-    tcase_add_test(s2, s2_the_place_in_a_new_view_counts_when_nobody_has_one_in_the_old_one);
-    tcase_add_test(s2, s2_it_lapses_when_nobody_confirms_it);
-    tcase_add_test(s2, s2_it_is_confirmed_without_a_word);
-    tcase_add_test(s2, s2_what_is_said_without_settled_does_not_confirm_it);
-    tcase_add_loop_test(s2, s2_the_first_doubt_ends_it, 0, sizeof doubts / sizeof *doubts);
-    tcase_add_loop_test(s2, s2_but_not_this, 0, sizeof certainties / sizeof *certainties);
-    tcase_add_test(s2, s2_who_wakes_after_its_end_gives_it_up_before_anything_else);
-    tcase_add_test(s2, s2_what_waited_while_it_slept_confirms_nothing);
-    tcase_add_test(s2, s2_a_view_after_a_late_timer_counts_from_its_beacon);
-    tcase_add_test(s2, s2_a_beacon_that_has_waited_too_renews_nothing);
-    tcase_add_loop_test(s2, s2_what_comes_after_a_long_silence_may_have_waited, 0, 2);
-    tcase_add_test(s2, h4_a_member_without_turns_says_now_and_then_that_it_is_there);
-    tcase_add_test(s2, s2_slow_backlog_gives_no_index_until_acknowledged);
-    tcase_add_test(s2, s2_nothing_has_waited_in_a_link_that_was_proven_meanwhile);
-}
-
-static Suite *roster_suite(void)
-{
-    Suite *suite = suite_create("roster");
-    TCase *s1 = add_case(suite, "S1: views");
-    tcase_add_loop_test(
-        s1, s1_who_has_come_and_holds_says_that_a_view_is_settled_as_another_has_said, 0, 3);
-    TCase *s2 = add_case(suite, "S1: the holder publishes");
-    tcase_add_loop_test(s1, s1_the_higher_number_stands_and_of_equal_ones_the_name_that_sorts_last,
-                        0, sizeof second / sizeof *second);
-    tcase_add_test(s1, s1_the_first_number_of_one_who_heard_of_no_view_is_1);
-    tcase_add_test(s1, s1_the_next_number_is_one_above_the_highest_heard);
-    tcase_add_test(s1, s1_a_member_keeps_its_place_and_new_ones_are_appended_by_name);
-    tcase_add_test(s1, s1_a_view_of_the_same_number_with_other_members_is_another_view);
-    tcase_add_test(s1, s1_a_lower_view_is_answered_with_mine_once_in_two_gap);
-    tcase_add_test(s1, s1_who_is_outside_the_ring_answers_later_and_by_chance);
-    tcase_add_test(s1, s1_who_hears_the_answer_of_another_is_silent);
-    tcase_add_loop_test(s1, s1_the_highest_number_of_all_is_not_exceeded_and_its_view_is_no_lower,
-                        0, sizeof highest / sizeof *highest);
-    tcase_add_test(s2, s1_a_view_that_names_one_that_has_left_is_answered_with_its_successor);
-    tcase_add_loop_test(s2, s1_not_when_that_is_no_longer_needed, 0,
-                        sizeof reasons_for_silence / sizeof *reasons_for_silence);
-    tcase_add_test(s2, s1_at_its_tag_and_when_it_has_settled_and_at_every_renewal);
-    tcase_add_test(s2, s1_who_comes_or_goes_makes_a_new_view_at_once);
-    tcase_add_test(s2, s1_but_not_more_than_one_in_a_gap);
-    tcase_add_test(s2, s1_it_repeats_the_view_of_another_that_is_true);
-    tcase_add_test(s2, s1_it_says_settled_while_it_has_its_index);
-    tcase_add_loop_test(s2, s1_it_says_settled_when_another_has_said_so_since_the_view_changed, 0,
-                        2);
-    tcase_add_test(s2, s1_who_does_not_hold_publishes_nothing);
-    tcase_add_test(s2, s1_a_longer_settle_time_is_kept);
-    tcase_add_test(s2, s1_a_settle_time_that_is_too_short_is_not);
-    tcase_add_test(s2, s1_a_view_that_does_not_fit_is_not_published_and_noted_once);
-    tcase_add_test(s2, s1_a_view_that_does_not_fit_any_longer_is_followed_by_one_that_does);
-    tcase_add_loop_test(add_case(suite, "M5: in a crowd"),
-                        m5_nodes_that_are_left_out_spread_by_their_own_number, 0,
-                        sizeof crowds / sizeof *crowds);
-    tcase_add_test(s2, s1_python_nodes_are_no_members);
-    tcase_add_test(s2, without_a_roster_nothing_is_sent_or_told);
-    TCase *f6 = add_case(suite, "F6: members");
-    tcase_add_test(f6, f6_a_deaf_node_is_no_member);
-    tcase_add_test(f6, f6_its_views_count_for_nothing);
-    tcase_add_loop_test(f6, f6_it_is_a_member_again_when_it_hears, 0,
-                        sizeof ends_of_deafness / sizeof *ends_of_deafness);
-    add_index_tests(add_case(suite, "S2: the index"));
-    return suite;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(roster_suite());
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,8 +2,8 @@
 // Tests when `actorctl run` begins a command, tells it to end, and kills it.
 #include "ctl/role/deadline.h"
 #include "ctl/role/role.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <jansson.h>
 
 static int64_t now_ms; // all times here are in ms
@@ -40,7 +40,10 @@ static void tell_state(const char *group)
 
 // --- The role ------------------------------------------------------------------------------------
 
-START_TEST(the_steady_role_lasts_until_the_last_word_of_it)
+FIXTURE(.set_up = set_up);
+CASE("run");
+
+TEST(the_steady_role_lasts_until_the_last_word_of_it)
 {
     tell_state("{\"group\": \"g\", \"until\": 7, \"steady_until\": null, \"slot\": 4, \"view\": 3,"
                " \"parameters\": {\"gap\": 0.3}}");
@@ -58,9 +61,8 @@ START_TEST(the_steady_role_lasts_until_the_last_word_of_it)
     ck_assert(!role.is_held);
     ck_assert_int_eq(role.until_ns, ns(14500));
 }
-END_TEST
 
-START_TEST(the_turn_is_another_role)
+TEST(the_turn_is_another_role)
 {
     role.kind = ROLE_TURN;
     tell_state("{\"group\": \"g\", \"until\": 7, \"steady_until\": 9, \"parameters\": {}}");
@@ -71,9 +73,8 @@ START_TEST(the_turn_is_another_role)
     tell("{\"event\": \"detag\", \"group\": \"g\", \"by\": \"b\"}");
     ck_assert(!role.is_held);
 }
-END_TEST
 
-START_TEST(another_group_and_what_has_no_form_change_nothing)
+TEST(another_group_and_what_has_no_form_change_nothing)
 {
     tell_state("{\"group\": \"g\", \"steady_until\": 9, \"view\": 3, \"parameters\": {}}");
     tell("{\"event\": \"unsteady\", \"group\": \"h\"}");
@@ -86,9 +87,8 @@ START_TEST(another_group_and_what_has_no_form_change_nothing)
     tell("{\"event\": \"settled\", \"group\": \"g\", \"view\": 4}");
     ck_assert_int_eq(role.view, 4);
 }
-END_TEST
 
-START_TEST(a_lost_connection_leaves_half_a_gap)
+TEST(a_lost_connection_leaves_half_a_gap)
 {
     tell_state("{\"group\": \"g\", \"steady_until\": 3}");
     role_disconnect(&role, ns(100));
@@ -103,9 +103,8 @@ START_TEST(a_lost_connection_leaves_half_a_gap)
     tell("{\"event\": \"link-down\", \"group\": \"g\"}");
     ck_assert_int_eq(role.until_ns, ns(750));
 }
-END_TEST
 
-START_TEST(a_strict_role_outlasts_the_link_and_has_smaller_margins)
+TEST(a_strict_role_outlasts_the_link_and_has_smaller_margins)
 {
     tell_state("{\"group\": \"g\", \"strict\": {\"term\": 4}}");
     tell("{\"event\": \"steady\", \"group\": \"g\", \"until\": 0.9}");
@@ -114,9 +113,8 @@ START_TEST(a_strict_role_outlasts_the_link_and_has_smaller_margins)
     ck_assert_int_eq(role.fence, 4);
     ck_assert_int_eq(role_gap_ns(&role), ns(540));
 }
-END_TEST
 
-START_TEST(a_lock_ends_with_its_connection)
+TEST(a_lock_ends_with_its_connection)
 {
     role.kind = ROLE_LOCK;
     tell("{\"event\": \"lock\", \"group\": \"g\", \"until\": 10, \"token\": 7}");
@@ -125,9 +123,8 @@ START_TEST(a_lock_ends_with_its_connection)
     ck_assert(!role.is_held);
     ck_assert_int_eq(role.until_ns, ns(100));
 }
-END_TEST
 
-START_TEST(another_clock_is_detected_in_both_directions)
+TEST(another_clock_is_detected_in_both_directions)
 {
     json_t *answer = json_pack("{s:f}", "mono", 50.0);
     ck_assert(role_shares_clock(answer, ns(49000), ns(51000)));
@@ -135,7 +132,6 @@ START_TEST(another_clock_is_detected_in_both_directions)
     ck_assert(!role_shares_clock(answer, ns(50010), ns(51000)));
     json_decref(answer);
 }
-END_TEST
 
 // --- The deadline --------------------------------------------------------------------------------
 
@@ -147,7 +143,7 @@ static void ck_deed(const struct deadline *deadline, int64_t at_ms, enum deadlin
     ck_assert_int_eq(next_ns, ns(next_ms));
 }
 
-START_TEST(a_lapsing_lease_stops_the_command_whatever_its_grace)
+TEST(a_lapsing_lease_stops_the_command_whatever_its_grace)
 {
     struct deadline deadline = {.until_ns = ns(3000), .gap_ns = ns(1500), .grace_ns = ns(86400000)};
     ck_deed(&deadline, 2624, DEADLINE_WAIT, 2625);
@@ -157,18 +153,16 @@ START_TEST(a_lapsing_lease_stops_the_command_whatever_its_grace)
     ck_deed(&deadline, 2950, DEADLINE_KILL, 2952);
     ck_deed(&deadline, 9000, DEADLINE_KILL, 9250);
 }
-END_TEST
 
-START_TEST(a_short_gap_has_shorter_margins)
+TEST(a_short_gap_has_shorter_margins)
 {
     struct deadline deadline = {.until_ns = ns(1000), .gap_ns = ns(120), .grace_ns = ns(120)};
     ck_deed(&deadline, 954, DEADLINE_WAIT, 955);
     ck_deed(&deadline, 955, DEADLINE_TERM, 970);
     ck_deed(&deadline, 970, DEADLINE_KILL, 972);
 }
-END_TEST
 
-START_TEST(an_orderly_end_gives_the_grace_but_not_beyond_until)
+TEST(an_orderly_end_gives_the_grace_but_not_beyond_until)
 {
     struct deadline deadline = {
         .until_ns = ns(10000), .gap_ns = ns(1500), .grace_ns = ns(3000), .term_sent_ns = ns(2000)};
@@ -177,7 +171,6 @@ START_TEST(an_orderly_end_gives_the_grace_but_not_beyond_until)
     deadline.term_sent_ns = ns(9000);
     ck_deed(&deadline, 9500, DEADLINE_WAIT, 9950);
 }
-END_TEST
 
 // --- The duty ------------------------------------------------------------------------------------
 
@@ -194,7 +187,7 @@ static void hold_until(int64_t ms)
     role.until_ns = ns(ms);
 }
 
-START_TEST(a_command_runs_while_the_role_lasts)
+TEST(a_command_runs_while_the_role_lasts)
 {
     ck_directive(0, DIRECTIVE_NONE);
     hold_until(2000);
@@ -215,9 +208,8 @@ START_TEST(a_command_runs_while_the_role_lasts)
     role_control_ended(&duty);
     ck_directive(2900, DIRECTIVE_NONE);
 }
-END_TEST
 
-START_TEST(any_grace_starts_a_command_but_a_lapsing_lease_does_not)
+TEST(any_grace_starts_a_command_but_a_lapsing_lease_does_not)
 {
     duty.grace_ns = ns(86400000);
     hold_until(1000);
@@ -225,17 +217,15 @@ START_TEST(any_grace_starts_a_command_but_a_lapsing_lease_does_not)
     hold_until(2000);
     ck_directive(1624, DIRECTIVE_START);
 }
-END_TEST
 
-START_TEST(the_grace_is_a_gap_unless_it_is_given)
+TEST(the_grace_is_a_gap_unless_it_is_given)
 {
     duty.grace_ns = -1;
     hold_until(2000);
     ck_assert_int_eq(ck_directive(1000, DIRECTIVE_START).deadline.grace_ns, ns(1500));
 }
-END_TEST
 
-START_TEST(the_grace_of_a_turn_comes_before_its_end)
+TEST(the_grace_of_a_turn_comes_before_its_end)
 {
     role.kind = ROLE_TURN;
     duty.grace_ns = ns(6000);
@@ -246,9 +236,8 @@ START_TEST(the_grace_of_a_turn_comes_before_its_end)
     directive = ck_directive(0, DIRECTIVE_START);
     ck_assert_int_eq(deadline_term_ns(&directive.deadline), ns(3950));
 }
-END_TEST
 
-START_TEST(the_grace_of_a_turn_counts_from_its_planned_end)
+TEST(the_grace_of_a_turn_counts_from_its_planned_end)
 {
     role.kind = ROLE_TURN;
     duty.grace_ns = ns(2000);
@@ -259,9 +248,8 @@ START_TEST(the_grace_of_a_turn_counts_from_its_planned_end)
     directive = ck_directive(0, DIRECTIVE_RENEW);
     ck_assert_int_eq(deadline_term_ns(&directive.deadline), ns(5950));
 }
-END_TEST
 
-START_TEST(a_new_epoch_restarts_the_command)
+TEST(a_new_epoch_restarts_the_command)
 {
     tell_state("{\"group\": \"g\", \"steady_until\": 3, \"epoch\": 9007199254740991}");
     ck_assert_int_eq(ck_directive(0, DIRECTIVE_START).epoch, 9007199254740991);
@@ -271,34 +259,4 @@ START_TEST(a_new_epoch_restarts_the_command)
     ck_directive(0, DIRECTIVE_STOP);
     role_control_ended(&duty);
     ck_assert_int_eq(ck_directive(0, DIRECTIVE_START).epoch, 9007199254740992);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("run");
-    TCase *tests = tcase_create("run");
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_add_test(tests, the_steady_role_lasts_until_the_last_word_of_it);
-    tcase_add_test(tests, the_turn_is_another_role);
-    tcase_add_test(tests, another_group_and_what_has_no_form_change_nothing);
-    tcase_add_test(tests, a_lost_connection_leaves_half_a_gap);
-    tcase_add_test(tests, a_strict_role_outlasts_the_link_and_has_smaller_margins);
-    tcase_add_test(tests, a_lock_ends_with_its_connection);
-    tcase_add_test(tests, another_clock_is_detected_in_both_directions);
-    tcase_add_test(tests, a_lapsing_lease_stops_the_command_whatever_its_grace);
-    tcase_add_test(tests, a_short_gap_has_shorter_margins);
-    tcase_add_test(tests, an_orderly_end_gives_the_grace_but_not_beyond_until);
-    tcase_add_test(tests, a_command_runs_while_the_role_lasts);
-    tcase_add_test(tests, any_grace_starts_a_command_but_a_lapsing_lease_does_not);
-    tcase_add_test(tests, the_grace_is_a_gap_unless_it_is_given);
-    tcase_add_test(tests, the_grace_of_a_turn_comes_before_its_end);
-    tcase_add_test(tests, the_grace_of_a_turn_counts_from_its_planned_end);
-    tcase_add_test(tests, a_new_epoch_restarts_the_command);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

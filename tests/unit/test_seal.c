@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Packet encryption: a packet that was changed, moved to another channel or encrypted with another
 // key is rejected. test_replay_guard.c covers replays.
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "harness/test.h"
 #include "lib/seal/seal.h"
 
 #define ONE "1111111111111111111111111111111111111111111111111111111111111111\n"
@@ -71,7 +71,10 @@ static enum drop open_packet(const uint8_t *packet, size_t len)
     return drop;
 }
 
-START_TEST(a_packet_is_decrypted_with_its_header)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("seal");
+
+TEST(a_packet_is_decrypted_with_its_header, .loops = 2)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     sent.is_legacy = _i == 1;
@@ -83,9 +86,8 @@ START_TEST(a_packet_is_decrypted_with_its_header)
     packet[1] ^= 0x80; // neither kind of packet can pass for the other
     ck_assert_int_eq(open_packet(packet, len), DROP_AUTHENTICATION);
 }
-END_TEST
 
-START_TEST(each_changed_byte_and_each_shorter_length_is_noticed)
+TEST(each_changed_byte_and_each_shorter_length_is_noticed)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     size_t len = seal_word("hello", packet);
@@ -97,9 +99,8 @@ START_TEST(each_changed_byte_and_each_shorter_length_is_noticed)
     }
     ck_assert_int_eq(open_packet(packet, len), DROP_NONE);
 }
-END_TEST
 
-START_TEST(it_counts_in_its_own_channel_alone)
+TEST(it_counts_in_its_own_channel_alone)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     size_t len = seal_word("hello", packet);
@@ -109,10 +110,9 @@ START_TEST(it_counts_in_its_own_channel_alone)
     to.prefix = "other";
     ck_assert_int_eq(open_packet(packet, len), DROP_AUTHENTICATION);
 }
-END_TEST
 
 // First all nodes get the new key behind the old one, then they seal with it.
-START_TEST(keys_are_changed_while_all_go_on)
+TEST(keys_are_changed_while_all_go_on)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     ck_assert_int_eq(read_text(&sender, TWO), 0);
@@ -122,7 +122,6 @@ START_TEST(keys_are_changed_while_all_go_on)
     ck_assert_int_eq(read_text(&sender, ONE), 0);
     ck_assert_int_eq(open_packet(packet, seal_word("hello", packet)), DROP_NONE);
 }
-END_TEST
 
 static const char *const bad[] = {
     "",
@@ -134,29 +133,10 @@ static const char *const bad[] = {
     "11111111111111111111111111111111111111111111111111111111111111111\n",
 };
 
-START_TEST(a_bad_file_changes_nothing)
+TEST(a_bad_file_changes_nothing, .loops = sizeof bad / sizeof *bad)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     ck_assert_int_eq(read_text(&hearer, bad[_i]), -1);
     ck_assert_ptr_nonnull(strstr(why, "64 hexadecimal digits"));
     ck_assert_int_eq(open_packet(packet, seal_word("hello", packet)), DROP_NONE);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("seal");
-    TCase *tests = tcase_create("seal");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_loop_test(tests, a_packet_is_decrypted_with_its_header, 0, 2);
-    tcase_add_test(tests, each_changed_byte_and_each_shorter_length_is_noticed);
-    tcase_add_test(tests, it_counts_in_its_own_channel_alone);
-    tcase_add_test(tests, keys_are_changed_while_all_go_on);
-    tcase_add_loop_test(tests, a_bad_file_changes_nothing, 0, sizeof bad / sizeof *bad);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,10 +2,10 @@
 // Tests when the resources of a service start and stop, and when the service fails, in virtual
 // time.
 #include "base/util/time_units.h"
+#include "harness/test.h"
 #include "service/rules/address_order.h"
 #include "service/rules/sequence.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -95,7 +95,10 @@ static void set_up(void)
     expect("start0 start1 start2 start3 ");
 }
 
-START_TEST(resources_start_in_order_and_stop_in_reverse)
+FIXTURE(.set_up = set_up);
+CASE("sequence");
+
+TEST(resources_start_in_order_and_stop_in_reverse)
 {
     expect("");
     sequence.mode = SEQUENCE_STOPPING;
@@ -103,9 +106,8 @@ START_TEST(resources_start_in_order_and_stop_in_reverse)
     expect("stop3 stop2 stop1 stop0 ");
     ck_assert(sequence_is_idle(&sequence) && !sequence.has_failed);
 }
-END_TEST
 
-START_TEST(slow_start_delays_the_next_resource)
+TEST(slow_start_delays_the_next_resource)
 {
     create(SEQUENCE_LEADING);
     hosts[UNIT].start = RESOURCE_CHANGING;
@@ -115,9 +117,8 @@ START_TEST(slow_start_delays_the_next_resource)
     run_for(1100);
     expect("start3 ");
 }
-END_TEST
 
-START_TEST(failed_start_stops_only_what_was_tried)
+TEST(failed_start_stops_only_what_was_tried)
 {
     create(SEQUENCE_LEADING);
     hosts[MOUNT].start = RESOURCE_FAILED;
@@ -126,17 +127,15 @@ START_TEST(failed_start_stops_only_what_was_tried)
     ck_assert_int_eq(failure, FINDING_NOT_STARTED);
     ck_assert(sequence.has_failed);
 }
-END_TEST
 
-START_TEST(ended_resource_fails_the_service_within_two_seconds)
+TEST(ended_resource_fails_the_service_within_two_seconds)
 {
     hosts[UNIT].status = RESOURCE_STOPPED;
     run_for(2000);
     ck_assert_int_eq(failure, FINDING_ENDED);
 }
-END_TEST
 
-START_TEST(restart_by_hand_moves_nothing)
+TEST(restart_by_hand_moves_nothing)
 {
     hosts[CHECK].status = RESOURCE_FAILED;
     hosts[UNIT].status = RESOURCE_CHANGING;
@@ -149,9 +148,8 @@ START_TEST(restart_by_hand_moves_nothing)
     run_for(60000);
     expect("");
 }
-END_TEST
 
-START_TEST(only_frequent_crashes_are_a_crash_loop)
+TEST(only_frequent_crashes_are_a_crash_loop)
 {
     for (int i = 0; i < 5; i++) {
         hosts[UNIT].restarts++;
@@ -164,9 +162,8 @@ START_TEST(only_frequent_crashes_are_a_crash_loop)
     }
     ck_assert_int_eq(failure, FINDING_CRASH_LOOP);
 }
-END_TEST
 
-START_TEST(late_automatic_restart_counts_as_an_end)
+TEST(late_automatic_restart_counts_as_an_end)
 {
     hosts[UNIT].status = RESOURCE_CRASHED;
     run_for(9000);
@@ -174,9 +171,8 @@ START_TEST(late_automatic_restart_counts_as_an_end)
     run_for(2100);
     ck_assert_int_eq(failure, FINDING_ENDED);
 }
-END_TEST
 
-START_TEST(check_counts_after_its_first_pass)
+TEST(check_counts_after_its_first_pass)
 {
     hosts[CHECK].status = RESOURCE_FAILED;
     run_for(2000);
@@ -184,9 +180,8 @@ START_TEST(check_counts_after_its_first_pass)
     run_for(1100);
     ck_assert_int_eq(failure, FINDING_FAILED);
 }
-END_TEST
 
-START_TEST(check_that_never_passes_counts_after_the_allowance)
+TEST(check_that_never_passes_counts_after_the_allowance)
 {
     create(SEQUENCE_LEADING);
     hosts[CHECK].start = RESOURCE_FAILED;
@@ -195,9 +190,8 @@ START_TEST(check_that_never_passes_counts_after_the_allowance)
     run_for(2000);
     ck_assert_int_eq(failure, FINDING_FAILED);
 }
-END_TEST
 
-START_TEST(slow_process_is_killed_after_the_grace)
+TEST(slow_process_is_killed_after_the_grace)
 {
     hosts[UNIT].hangs = true;
     sequence.mode = SEQUENCE_STOPPING;
@@ -206,9 +200,8 @@ START_TEST(slow_process_is_killed_after_the_grace)
     run_for(200);
     expect("cancel2 kill2 stop1 stop0 ");
 }
-END_TEST
 
-START_TEST(stuck_resource_keeps_the_addresses_renewed)
+TEST(stuck_resource_keeps_the_addresses_renewed)
 {
     hosts[MOUNT].stop = RESOURCE_FAILED;
     sequence.mode = SEQUENCE_STOPPING;
@@ -221,9 +214,8 @@ START_TEST(stuck_resource_keeps_the_addresses_renewed)
     run_for(2000);
     expect("stop1 stop0 ");
 }
-END_TEST
 
-START_TEST(reload_replaces_only_the_changed_resource)
+TEST(reload_replaces_only_the_changed_resource)
 {
     sequence.items[MOUNT].is_wanted = false;
     add(4, ITEM_EXTERNAL, MOUNT);
@@ -231,9 +223,8 @@ START_TEST(reload_replaces_only_the_changed_resource)
     expect("stop1 start4 ");
     ck_assert(sequence_is_free(&sequence.items[MOUNT]));
 }
-END_TEST
 
-START_TEST(standby_stops_strays_in_reverse_order)
+TEST(standby_stops_strays_in_reverse_order)
 {
     create(SEQUENCE_STANDBY);
     sequence.items[UNIT].interval_ns = 600 * NS_PER_S;
@@ -248,9 +239,8 @@ START_TEST(standby_stops_strays_in_reverse_order)
     run_for(1100);
     ck_assert_int_ge(sequence_find_absent(&sequence), 0);
 }
-END_TEST
 
-START_TEST(addresses_outlast_other_runners)
+TEST(addresses_outlast_other_runners)
 {
     sequence.mode = SEQUENCE_STOPPING;
     sequence.keeps_addresses = true;
@@ -260,9 +250,8 @@ START_TEST(addresses_outlast_other_runners)
     run_for(10);
     expect("stop0 ");
 }
-END_TEST
 
-START_TEST(other_runners_wait_for_addresses_for_two_seconds)
+TEST(other_runners_wait_for_addresses_for_two_seconds)
 {
     struct order_facts facts = {.is_leader = true, .since_ns = now_ns, .missing_addresses = 1};
     ck_assert(order_delays_start(&facts, now_ns + 2 * NS_PER_S - 1));
@@ -270,9 +259,8 @@ START_TEST(other_runners_wait_for_addresses_for_two_seconds)
     facts.missing_addresses = 0;
     ck_assert(!order_delays_start(&facts, now_ns));
 }
-END_TEST
 
-START_TEST(addresses_wait_only_while_the_lease_is_kept)
+TEST(addresses_wait_only_while_the_lease_is_kept)
 {
     ck_assert(
         order_delays_removal(&(struct order_facts){.is_retained = true, .active_services = 1}));
@@ -281,9 +269,8 @@ START_TEST(addresses_wait_only_while_the_lease_is_kept)
     ck_assert(!order_delays_removal(&(struct order_facts){.is_retained = true}));
     ck_assert(!order_delays_removal(&(struct order_facts){.active_services = 1}));
 }
-END_TEST
 
-START_TEST(pause_ignores_failures_and_resume_starts_only_what_is_down)
+TEST(pause_ignores_failures_and_resume_starts_only_what_is_down)
 {
     sequence_pause(&sequence, true);
     hosts[UNIT].status = hosts[CHECK].status = RESOURCE_FAILED;
@@ -294,9 +281,8 @@ START_TEST(pause_ignores_failures_and_resume_starts_only_what_is_down)
     expect("start2 ");
     ck_assert_int_eq(failure, FINDING_NONE);
 }
-END_TEST
 
-START_TEST(broken_resource_is_stopped_if_resume_fails_before_it)
+TEST(broken_resource_is_stopped_if_resume_fails_before_it)
 {
     sequence_pause(&sequence, true);
     hosts[MOUNT].status = hosts[MOUNT].start = hosts[UNIT].status = RESOURCE_FAILED;
@@ -304,9 +290,8 @@ START_TEST(broken_resource_is_stopped_if_resume_fails_before_it)
     run_for(1000);
     expect("start1 stop3 stop2 stop1 stop0 ");
 }
-END_TEST
 
-START_TEST(role_that_begins_in_a_pause_starts_nothing_but_stops_all)
+TEST(role_that_begins_in_a_pause_starts_nothing_but_stops_all)
 {
     create(SEQUENCE_LEADING);
     sequence_pause(&sequence, true);
@@ -314,37 +299,4 @@ START_TEST(role_that_begins_in_a_pause_starts_nothing_but_stops_all)
     sequence.mode = SEQUENCE_STOPPING;
     run_for(100);
     expect("stop2 stop1 ");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("sequence");
-    TCase *tests = tcase_create("sequence");
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_add_test(tests, resources_start_in_order_and_stop_in_reverse);
-    tcase_add_test(tests, slow_start_delays_the_next_resource);
-    tcase_add_test(tests, failed_start_stops_only_what_was_tried);
-    tcase_add_test(tests, ended_resource_fails_the_service_within_two_seconds);
-    tcase_add_test(tests, restart_by_hand_moves_nothing);
-    tcase_add_test(tests, only_frequent_crashes_are_a_crash_loop);
-    tcase_add_test(tests, late_automatic_restart_counts_as_an_end);
-    tcase_add_test(tests, check_counts_after_its_first_pass);
-    tcase_add_test(tests, check_that_never_passes_counts_after_the_allowance);
-    tcase_add_test(tests, slow_process_is_killed_after_the_grace);
-    tcase_add_test(tests, stuck_resource_keeps_the_addresses_renewed);
-    tcase_add_test(tests, reload_replaces_only_the_changed_resource);
-    tcase_add_test(tests, standby_stops_strays_in_reverse_order);
-    tcase_add_test(tests, addresses_outlast_other_runners);
-    tcase_add_test(tests, other_runners_wait_for_addresses_for_two_seconds);
-    tcase_add_test(tests, addresses_wait_only_while_the_lease_is_kept);
-    tcase_add_test(tests, pause_ignores_failures_and_resume_starts_only_what_is_down);
-    tcase_add_test(tests, role_that_begins_in_a_pause_starts_nothing_but_stops_all);
-    tcase_add_test(tests, broken_resource_is_stopped_if_resume_fails_before_it);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }
