@@ -2,8 +2,8 @@
 // Sessions and their places: actords and clients in virtual time, with messages that are late or
 // lost. What must never be: two clients that believe in one place.
 #include "directory/bloc/session_wire.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -283,7 +283,10 @@ static void start_settled(int node_number, int client_number)
 
 // --- Places --------------------------------------------------------------------------------------
 
-START_TEST(a_place_is_given_when_nothing_has_changed_for_settle)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
+CASE("sessions");
+
+TEST(a_place_is_given_when_nothing_has_changed_for_settle)
 {
     start_node(0);
     run_for(2 * S);
@@ -293,9 +296,8 @@ START_TEST(a_place_is_given_when_nothing_has_changed_for_settle)
     run_for(S);
     ck_assert(first->index == 1 && first->total == 1);
 }
-END_TEST
 
-START_TEST(a_newcomer_takes_all_places_away_and_then_stands_last)
+TEST(a_newcomer_takes_all_places_away_and_then_stands_last)
 {
     start_settled(3, 4);
     uint32_t before[4];
@@ -313,9 +315,8 @@ START_TEST(a_newcomer_takes_all_places_away_and_then_stands_last)
     }
     ck_assert(fifth->index == 5 && all_have_places());
 }
-END_TEST
 
-START_TEST(who_does_not_ask_is_dropped_and_nobody_before)
+TEST(who_does_not_ask_is_dropped_and_nobody_before)
 {
     start_settled(3, 3);
     end_client(&clients[1]);
@@ -326,9 +327,8 @@ START_TEST(who_does_not_ask_is_dropped_and_nobody_before)
     run_for(SETTLE + 600 * MS);
     ck_assert(all_have_places());
 }
-END_TEST
 
-START_TEST(who_leaves_is_gone_at_once)
+TEST(who_leaves_is_gone_at_once)
 {
     start_settled(3, 3);
     end_client(&clients[0]);
@@ -338,9 +338,8 @@ START_TEST(who_leaves_is_gone_at_once)
     run_for(SETTLE + 600 * MS);
     ck_assert(all_have_places());
 }
-END_TEST
 
-START_TEST(an_interval_just_below_the_timeout_will_do)
+TEST(an_interval_just_below_the_timeout_will_do)
 {
     start_node(0);
     start_node(1);
@@ -356,9 +355,8 @@ START_TEST(an_interval_just_below_the_timeout_will_do)
         ck_assert(all_have_places());
     }
 }
-END_TEST
 
-START_TEST(there_is_an_end_to_sessions)
+TEST(there_is_an_end_to_sessions)
 {
     char id[16];
     start_node(0);
@@ -370,11 +368,10 @@ START_TEST(there_is_an_end_to_sessions)
     run_for(3 * TIMEOUT);
     ck_assert_int_eq(sessions_poll(nodes[0], now_ns, "more").state, SESSIONS_SETTLING);
 }
-END_TEST
 
 // --- Actords come and go -------------------------------------------------------------------------
 
-START_TEST(a_table_outlives_its_leader)
+TEST(a_table_outlives_its_leader)
 {
     start_settled(3, 4);
     uint32_t before[4];
@@ -389,9 +386,8 @@ START_TEST(a_table_outlives_its_leader)
         ck_assert_uint_eq(clients[i].index, before[i]);
     }
 }
-END_TEST
 
-START_TEST(with_a_change_meanwhile_a_new_leader_waits)
+TEST(with_a_change_meanwhile_a_new_leader_waits)
 {
     start_settled(3, 4);
     kill_node(0);
@@ -404,9 +400,8 @@ START_TEST(with_a_change_meanwhile_a_new_leader_waits)
     run_for(3 * S);
     ck_assert(all_have_places());
 }
-END_TEST
 
-START_TEST(an_actord_that_comes_learns_the_table_and_changes_nothing)
+TEST(an_actord_that_comes_learns_the_table_and_changes_nothing)
 {
     start_settled(2, 200);
     uint32_t before = clients[7].index;
@@ -418,9 +413,8 @@ START_TEST(an_actord_that_comes_learns_the_table_and_changes_nothing)
     ck_assert(all_have_places());
     ck_assert_uint_eq(clients[7].index, before);
 }
-END_TEST
 
-START_TEST(what_has_changed_meanwhile_and_back_is_a_change)
+TEST(what_has_changed_meanwhile_and_back_is_a_change)
 {
     start_settled(1, 2);
     sessions_settling(nodes[0], now_ns);
@@ -432,9 +426,8 @@ START_TEST(what_has_changed_meanwhile_and_back_is_a_change)
     run_for(2 * S);
     ck_assert(all_have_places());
 }
-END_TEST
 
-START_TEST(one_that_is_cut_off_stops_in_time)
+TEST(one_that_is_cut_off_stops_in_time)
 {
     start_settled(2, 1);
     cut_until_ns[1] = now_ns + 60 * S;
@@ -443,18 +436,16 @@ START_TEST(one_that_is_cut_off_stops_in_time)
     run_for(600 * MS); // settle - timeout - gap - 0.25 s after the last telling
     ck_assert_int_eq(sessions_poll(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLING);
 }
-END_TEST
 
-START_TEST(who_knows_of_one_more_gives_no_places)
+TEST(who_knows_of_one_more_gives_no_places)
 {
     start_settled(2, 2);
     ck_assert_int_eq(sessions_poll(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLED);
     sessions_poll(nodes[1], now_ns, "more");
     ck_assert_int_eq(sessions_poll(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLING);
 }
-END_TEST
 
-START_TEST(a_table_of_another_leader_counts_as_a_change)
+TEST(a_table_of_another_leader_counts_as_a_change)
 {
     start_settled(2, 2);
     struct session_packet wire = {.kind = SESSION_WIRE_TABLE, .settled = true};
@@ -466,9 +457,8 @@ START_TEST(a_table_of_another_leader_counts_as_a_change)
     run_for(2 * S);
     ck_assert(all_have_places());
 }
-END_TEST
 
-START_TEST(what_was_told_before_a_sleep_is_not_believed_after_it)
+TEST(what_was_told_before_a_sleep_is_not_believed_after_it)
 {
     start_settled(2, 2);
     int64_t asleep_ns = now_ns;
@@ -482,9 +472,8 @@ START_TEST(what_was_told_before_a_sleep_is_not_believed_after_it)
     run_for(GAP / 2);
     ck_assert_int_eq(sessions_poll(sleeper, now_ns, clients[0].id).state, SESSIONS_SETTLING);
 }
-END_TEST
 
-START_TEST(a_leader_that_sleeps_does_not_wake_as_one)
+TEST(a_leader_that_sleeps_does_not_wake_as_one)
 {
     start_settled(1, 1);
     now_ns += 30 * S; // before anything else is told
@@ -492,9 +481,8 @@ START_TEST(a_leader_that_sleeps_does_not_wake_as_one)
     step_node(0);
     ck_assert_int_eq(sessions_poll(nodes[0], now_ns, clients[0].id).state, SESSIONS_SETTLING);
 }
-END_TEST
 
-START_TEST(a_leader_that_has_other_times_is_not_followed)
+TEST(a_leader_that_has_other_times_is_not_followed)
 {
     start_settled(2, 1);
     sessions_free(nodes[0]);
@@ -507,18 +495,16 @@ START_TEST(a_leader_that_has_other_times_is_not_followed)
     ck_assert(!sessions_receive(nodes[1], now_ns, "a", bytes, len));
     ck_assert_int_eq(sessions_poll(nodes[1], now_ns, clients[0].id).state, SESSIONS_SETTLING);
 }
-END_TEST
 
-START_TEST(a_leader_without_sessions_is_found)
+TEST(a_leader_without_sessions_is_found)
 {
     start_settled(2, 1);
     ck_assert_ptr_null(sessions_silent_leader(nodes[1], now_ns));
     ck_assert_ptr_null(sessions_silent_leader(nodes[0], now_ns + 2 * SETTLE));
     ck_assert_str_eq(sessions_silent_leader(nodes[1], now_ns + 2 * SETTLE), "a");
 }
-END_TEST
 
-START_TEST(a_leader_need_not_tell_of_no_sessions)
+TEST(a_leader_need_not_tell_of_no_sessions)
 {
     start_node(0);
     start_node(1);
@@ -529,9 +515,8 @@ START_TEST(a_leader_need_not_tell_of_no_sessions)
     run_for(SETTLE / 2);
     ck_assert_ptr_null(sessions_silent_leader(nodes[1], now_ns));
 }
-END_TEST
 
-START_TEST(nobody_needs_many_packets)
+TEST(nobody_needs_many_packets)
 {
     start_settled(3, 200);
     told_count = 0;
@@ -540,9 +525,8 @@ START_TEST(nobody_needs_many_packets)
     ck_assert_int_lt(told_count, 10 * (14 + 3 * 8));
     ck_assert(all_have_places());
 }
-END_TEST
 
-START_TEST(a_gap_that_is_too_long_for_settle_gives_no_places_and_no_more_packets)
+TEST(a_gap_that_is_too_long_for_settle_gives_no_places_and_no_more_packets)
 {
     start_settled(3, 3);
     for (int i = 0; i < 3; i++) {
@@ -559,7 +543,6 @@ START_TEST(a_gap_that_is_too_long_for_settle_gives_no_places_and_no_more_packets
     run_for(6 * S);
     ck_assert(all_have_places());
 }
-END_TEST
 
 // --- Whatever happens ----------------------------------------------------------------------------
 
@@ -603,7 +586,7 @@ static void change_something(void)
     }
 }
 
-START_TEST(never_do_two_believe_in_one_place)
+TEST(never_do_two_believe_in_one_place, .loops = 100)
 {
     random_state = (uint64_t)_i * 7919 + 1;
     loss_percent = below(30);
@@ -621,7 +604,6 @@ START_TEST(never_do_two_believe_in_one_place)
     run_for(20 * S);
     ck_assert_msg(all_have_places(), "world %d ends without places", _i);
 }
-END_TEST
 
 // --- Packets -------------------------------------------------------------------------------------
 
@@ -644,7 +626,7 @@ static struct session_packet wires[] = {
     {.kind = SESSION_WIRE_REQUEST, .digest = 5},
 };
 
-START_TEST(a_packet_is_read_as_it_was_written_and_no_part_of_it_is)
+TEST(a_packet_is_read_as_it_was_written_and_no_part_of_it_is, .loops = sizeof wires / sizeof *wires)
 {
     struct session_packet again;
     uint8_t bytes[SESSION_WIRE_BYTES_MAX + 1] = {0};
@@ -664,9 +646,8 @@ START_TEST(a_packet_is_read_as_it_was_written_and_no_part_of_it_is)
     }
     ck_assert(!session_wire_decode(&again, bytes, len + 1));
 }
-END_TEST
 
-START_TEST(what_is_no_packet_is_not_read)
+TEST(what_is_no_packet_is_not_read)
 {
     static const struct {
         const char *bytes;
@@ -684,9 +665,8 @@ START_TEST(what_is_no_packet_is_not_read)
         ck_assert(!session_wire_decode(&wire, bad[i].bytes, bad[i].len));
     }
 }
-END_TEST
 
-START_TEST(a_table_comes_in_pieces_in_any_order)
+TEST(a_table_comes_in_pieces_in_any_order)
 {
     static struct session_table table, copy;
     table.count = 5;
@@ -705,9 +685,8 @@ START_TEST(a_table_comes_in_pieces_in_any_order)
     ck_assert_uint_eq(session_table_index(&copy, 12), 3);
     ck_assert_uint_eq(session_table_index(&copy, 15), 0);
 }
-END_TEST
 
-START_TEST(nonsense_changes_nothing)
+TEST(nonsense_changes_nothing)
 {
     start_settled(2, 2);
     for (int i = 0; i < 20000; i++) {
@@ -723,50 +702,4 @@ START_TEST(nonsense_changes_nothing)
     }
     run_for(6 * TIMEOUT + SETTLE);
     ck_assert(all_have_places());
-}
-END_TEST
-
-static void add_places(TCase *tests)
-{
-    tcase_add_test(tests, a_place_is_given_when_nothing_has_changed_for_settle);
-    tcase_add_test(tests, a_newcomer_takes_all_places_away_and_then_stands_last);
-    tcase_add_test(tests, who_does_not_ask_is_dropped_and_nobody_before);
-    tcase_add_test(tests, who_leaves_is_gone_at_once);
-    tcase_add_test(tests, an_interval_just_below_the_timeout_will_do);
-    tcase_add_test(tests, there_is_an_end_to_sessions);
-    tcase_add_test(tests, a_table_outlives_its_leader);
-    tcase_add_test(tests, with_a_change_meanwhile_a_new_leader_waits);
-    tcase_add_test(tests, an_actord_that_comes_learns_the_table_and_changes_nothing);
-    tcase_add_test(tests, what_has_changed_meanwhile_and_back_is_a_change);
-    tcase_add_test(tests, one_that_is_cut_off_stops_in_time);
-    tcase_add_test(tests, who_knows_of_one_more_gives_no_places);
-    tcase_add_test(tests, a_table_of_another_leader_counts_as_a_change);
-    tcase_add_test(tests, what_was_told_before_a_sleep_is_not_believed_after_it);
-    tcase_add_test(tests, a_leader_that_sleeps_does_not_wake_as_one);
-    tcase_add_test(tests, a_leader_that_has_other_times_is_not_followed);
-    tcase_add_test(tests, a_leader_without_sessions_is_found);
-    tcase_add_test(tests, a_leader_need_not_tell_of_no_sessions);
-    tcase_add_test(tests, nobody_needs_many_packets);
-    tcase_add_test(tests, a_gap_that_is_too_long_for_settle_gives_no_places_and_no_more_packets);
-    tcase_add_loop_test(tests, never_do_two_believe_in_one_place, 0, 100);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("sessions");
-    TCase *tests = tcase_create("sessions");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
-    add_places(tests);
-    tcase_add_loop_test(tests, a_packet_is_read_as_it_was_written_and_no_part_of_it_is, 0,
-                        sizeof wires / sizeof *wires);
-    tcase_add_test(tests, what_is_no_packet_is_not_read);
-    tcase_add_test(tests, a_table_comes_in_pieces_in_any_order);
-    tcase_add_test(tests, nonsense_changes_nothing);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

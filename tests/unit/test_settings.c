@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // The command line: every option is taken and checked, and what is wrong is said with the option
 // and what is allowed. What actord does with it is for the system tests.
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "daemon/config/options.h"
+#include "harness/test.h"
 
 enum { WORDS_MAX = 140, TEXT_MAX = 1024 };
 
@@ -26,7 +26,9 @@ static bool read_line(struct settings *settings, const char *line)
     return settings_read(settings, argc, argv, &diagnostics);
 }
 
-START_TEST(without_options_there_is_one_group)
+CASE("settings");
+
+TEST(without_options_there_is_one_group)
 {
     struct settings settings;
     ck_assert(read_line(&settings, ""));
@@ -36,9 +38,8 @@ START_TEST(without_options_there_is_one_group)
     ck_assert(!settings.events && !settings.help && !settings.version);
     settings_free(&settings);
 }
-END_TEST
 
-START_TEST(a_word_that_is_refused_is_shown_without_what_a_terminal_would_obey)
+TEST(a_word_that_is_refused_is_shown_without_what_a_terminal_would_obey)
 {
     struct settings settings;
     ck_assert(!read_line(&settings, "--name k\xc3\xbc\nn\x1b[1m/\xff\xc2\x85\x7f"));
@@ -51,9 +52,8 @@ START_TEST(a_word_that_is_refused_is_shown_without_what_a_terminal_would_obey)
                   diagnostics.lines[0]);
     settings_free(&settings);
 }
-END_TEST
 
-START_TEST(groups_come_in_their_order)
+TEST(groups_come_in_their_order)
 {
     struct settings settings;
     ck_assert(read_line(&settings, "-g b --group=a --group c"));
@@ -63,9 +63,8 @@ START_TEST(groups_come_in_their_order)
     ck_assert_str_eq(settings.groups[2].name, "c");
     settings_free(&settings);
 }
-END_TEST
 
-START_TEST(a_second_command_line_is_read_from_its_begin)
+TEST(a_second_command_line_is_read_from_its_begin)
 {
     struct settings settings;
     for (int i = 0; i < 2; i++) {
@@ -74,9 +73,8 @@ START_TEST(a_second_command_line_is_read_from_its_begin)
         settings_free(&settings);
     }
 }
-END_TEST
 
-START_TEST(switches_are_seen)
+TEST(switches_are_seen)
 {
     struct settings settings;
     ck_assert(read_line(&settings, "--events --log debug --help --version"));
@@ -84,7 +82,6 @@ START_TEST(switches_are_seen)
     ck_assert_int_eq(settings.log_level, ACTOR_LOG_DEBUG);
     settings_free(&settings);
 }
-END_TEST
 
 // The ends of what is allowed.
 static const char *const good[] = {
@@ -158,13 +155,12 @@ static const char *const good[] = {
 #endif
 };
 
-START_TEST(what_is_allowed_is_taken)
+TEST(what_is_allowed_is_taken, .loops = sizeof good / sizeof *good)
 {
     struct settings settings;
     ck_assert_msg(read_line(&settings, good[_i]), "%s", diagnostics.lines[0]);
     settings_free(&settings);
 }
-END_TEST
 
 static const struct {
     const char *line, *why; // its begin
@@ -276,7 +272,7 @@ static const struct {
 #endif
 };
 
-START_TEST(what_is_wrong_is_said_with_the_option)
+TEST(what_is_wrong_is_said_with_the_option, .loops = sizeof bad / sizeof *bad)
 {
     struct settings settings;
     ck_assert(!read_line(&settings, bad[_i].line));
@@ -287,14 +283,13 @@ START_TEST(what_is_wrong_is_said_with_the_option)
     ck_assert_msg(strstr(diagnostics.lines[0], "secret") == NULL, "%s", diagnostics.lines[0]);
     settings_free(&settings);
 }
-END_TEST
 
 static bool has_event(const struct hook *hook, enum actor_event_type type)
 {
     return (hook->events >> type & 1) != 0;
 }
 
-START_TEST(hooks_and_checks_are_of_each_group)
+TEST(hooks_and_checks_are_of_each_group)
 {
     struct settings settings;
     ck_assert(read_line(&settings, "-g a -g b --on tag,untag=x --health y --on *=z"));
@@ -317,9 +312,8 @@ START_TEST(hooks_and_checks_are_of_each_group)
     }
     settings_free(&settings);
 }
-END_TEST
 
-START_TEST(too_many_groups_are_refused)
+TEST(too_many_groups_are_refused)
 {
     struct settings settings;
     char line[TEXT_MAX];
@@ -330,9 +324,8 @@ START_TEST(too_many_groups_are_refused)
     ck_assert_str_eq(diagnostics.lines[0], "--group 64: at most 64 groups are allowed");
     settings_free(&settings);
 }
-END_TEST
 
-START_TEST(too_many_tags_are_refused)
+TEST(too_many_tags_are_refused)
 {
     struct settings settings;
     char line[TEXT_MAX];
@@ -342,27 +335,4 @@ START_TEST(too_many_tags_are_refused)
     ck_assert(!read_line(&settings, line));
     ck_assert_str_eq(diagnostics.lines[0], "--tag 16=x: a node has at most 16 tags");
     settings_free(&settings);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("settings");
-    TCase *tests = tcase_create("settings");
-    tcase_add_test(tests, without_options_there_is_one_group);
-    tcase_add_test(tests, groups_come_in_their_order);
-    tcase_add_test(tests, a_word_that_is_refused_is_shown_without_what_a_terminal_would_obey);
-    tcase_add_test(tests, a_second_command_line_is_read_from_its_begin);
-    tcase_add_test(tests, switches_are_seen);
-    tcase_add_loop_test(tests, what_is_allowed_is_taken, 0, sizeof good / sizeof *good);
-    tcase_add_loop_test(tests, what_is_wrong_is_said_with_the_option, 0, sizeof bad / sizeof *bad);
-    tcase_add_test(tests, hooks_and_checks_are_of_each_group);
-    tcase_add_test(tests, too_many_groups_are_refused);
-    tcase_add_test(tests, too_many_tags_are_refused);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

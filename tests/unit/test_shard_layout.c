@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: MIT
 // Layouts, the key function and the `shards` message (N0), and the runner's decisions for a shard.
-#include <check.h>
 
 #include "asyncactor/actor.h"
 #include "asyncactor/sharding.h"
 #include "base/format/shard_layout.h"
 #include "core/wire/codec.h"
+#include "harness/test.h"
 #include "service/rules/shard_job.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-START_TEST(keys_map_to_the_published_shards)
+CASE("N0: layouts and messages");
+
+TEST(keys_map_to_the_published_shards)
 {
     const char *source = getenv("srcdir");
     const uint32_t counts[] = {3, 64, 1024};
@@ -31,9 +33,8 @@ START_TEST(keys_map_to_the_published_shards)
     fclose(file);
     ck_assert_int_eq(vectors, 5);
 }
-END_TEST
 
-START_TEST(layout_is_a_count_or_ordered_names)
+TEST(layout_is_a_count_or_ordered_names)
 {
     struct shard_layout layout, other;
     ck_assert_ptr_null(shard_layout_parse(&layout, "1024"));
@@ -45,17 +46,15 @@ START_TEST(layout_is_a_count_or_ordered_names)
     ck_assert_int_ne(layout.id, other.id);
     ck_assert_str_eq(shard_layout_name(&layout, 1), "yard");
 }
-END_TEST
 
 static const char *const bad_layouts[] = {
     "",   "0",    "1025", "-1",  "1.5",  "99999999999999999999",
     "a,", "a,,b", "a,a",  "a b", "a,\n", "\xff"};
 
-START_TEST(bad_layout_is_refused)
+TEST(bad_layout_is_refused, .loops = sizeof bad_layouts / sizeof *bad_layouts)
 {
     ck_assert_ptr_nonnull(actor_shards_check(bad_layouts[_i], NULL));
 }
-END_TEST
 
 static const uint8_t ones[SHARD_BITMAP_MAX + 1] = {0xff, 0x03}, third[] = {0, 0x04};
 static const struct {
@@ -74,7 +73,7 @@ static const struct {
     {{EPOCH_MAX, {0}, {0}}, false, DROP_BOUNDS},
 };
 
-START_TEST(only_possible_messages_are_decoded)
+TEST(only_possible_messages_are_decoded, .loops = sizeof packets / sizeof *packets)
 {
     static struct members_buffer buffer;
     struct message m = {.type = MESSAGE_SHARDS,
@@ -93,7 +92,8 @@ START_TEST(only_possible_messages_are_decoded)
         ck_assert_mem_eq(again, packet, len);
     }
 }
-END_TEST
+
+CASE("runner");
 
 #define S NS_PER_S
 
@@ -106,7 +106,7 @@ static struct shard_job running_job(void)
     return job;
 }
 
-START_TEST(shard_is_reported_only_after_its_command_has_ended)
+TEST(shard_is_reported_only_after_its_command_has_ended)
 {
     struct shard_job job = running_job();
     shard_job_revoke(&job);
@@ -117,9 +117,8 @@ START_TEST(shard_is_reported_only_after_its_command_has_ended)
     ck_assert(!shard_job_ended(&job, true, 12 * S));
     ck_assert(shard_job_owes_report(&job));
 }
-END_TEST
 
-START_TEST(expired_deadline_is_not_extended)
+TEST(expired_deadline_is_not_extended)
 {
     struct shard_job job = running_job();
     shard_job_renew(&job, 13 * S, 16 * S, S);
@@ -128,7 +127,6 @@ START_TEST(expired_deadline_is_not_extended)
     struct directive directive = shard_job_next(&job, true, 15 * S);
     ck_assert(directive.kind == DIRECTIVE_STOP && directive.deadline.until_ns == 13 * S);
 }
-END_TEST
 
 static bool blames_host(int count, const struct shard_job *jobs)
 {
@@ -139,7 +137,7 @@ static bool blames_host(int count, const struct shard_job *jobs)
     return shard_tally_blames_host(&tally);
 }
 
-START_TEST(failed_command_restarts_with_backoff)
+TEST(failed_command_restarts_with_backoff)
 {
     struct shard_job job = running_job();
     int64_t now_ns = 10 * S;
@@ -162,9 +160,8 @@ START_TEST(failed_command_restarts_with_backoff)
     shard_job_ended(&jobs[2], true, now_ns);
     ck_assert(!blames_host(3, jobs));
 }
-END_TEST
 
-START_TEST(crash_loop_lasts_until_a_stable_run_or_the_loss_of_the_shard)
+TEST(crash_loop_lasts_until_a_stable_run_or_the_loss_of_the_shard)
 {
     struct shard_job job = running_job();
     int64_t now_ns = 10 * S;
@@ -179,28 +176,4 @@ START_TEST(crash_loop_lasts_until_a_stable_run_or_the_loss_of_the_shard)
     ck_assert(!shard_job_is_in_crash_loop(&job, now_ns + 10 * S));
     shard_job_revoke(&job);
     ck_assert(!shard_job_is_in_crash_loop(&job, now_ns));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("shard layout");
-    TCase *tests = tcase_create("N0: layouts and messages");
-    suite_add_tcase(suite, tests);
-    tcase_add_test(tests, keys_map_to_the_published_shards);
-    tcase_add_test(tests, layout_is_a_count_or_ordered_names);
-    tcase_add_loop_test(tests, bad_layout_is_refused, 0, sizeof bad_layouts / sizeof *bad_layouts);
-    tcase_add_loop_test(tests, only_possible_messages_are_decoded, 0,
-                        sizeof packets / sizeof *packets);
-    tests = tcase_create("runner");
-    suite_add_tcase(suite, tests);
-    tcase_add_test(tests, shard_is_reported_only_after_its_command_has_ended);
-    tcase_add_test(tests, expired_deadline_is_not_extended);
-    tcase_add_test(tests, failed_command_restarts_with_backoff);
-    tcase_add_test(tests, crash_loop_lasts_until_a_stable_run_or_the_loss_of_the_shard);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The shard rules N1 to N8, for the node "m" with four shards and the default gap of 1.5 s. It
 // connects at 1 s, so it may want shards from 4 s on and take them from 5.5 s on.
-#include <check.h>
 
 #include "core/shards/shard_plan.h"
+#include "harness/test.h"
 #include "script.h"
 
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 static struct script *s;
 static double now_s;
@@ -117,10 +116,13 @@ static void release(int shard)
 
 // --- N1 ------------------------------------------------------------------------------------------
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 20);
+CASE("N1: records");
+
 static const struct other blockers[] = {
     {.owns = 15, .unready = true}, {.owns = 1, .unready = true, .layout = 5}, {.wants = 15}};
 
-START_TEST(record_blocks_for_lease_and_gap)
+TEST(record_blocks_for_lease_and_gap, .loops = 3)
 {
     go_to(3);
     hear(blockers[_i]);
@@ -128,9 +130,8 @@ START_TEST(record_blocks_for_lease_and_gap)
     SEES("7.500 shards start 0-");
     LACKS("5.500 shards start");
 }
-END_TEST
 
-START_TEST(record_outlasts_old_message_namesake_and_leave)
+TEST(record_outlasts_old_message_namesake_and_leave)
 {
     go_to(3);
     HEAR(.owns = 15, .unready = true);
@@ -143,17 +144,15 @@ START_TEST(record_outlasts_old_message_namesake_and_leave)
     go_to(8);
     SEES("7.500 shards start 0-3");
 }
-END_TEST
 
-START_TEST(lease_of_record_is_limited)
+TEST(lease_of_record_is_limited)
 {
     HEAR(.owns = 15, .unready = true, .for_ms = LEASE_MAX_MS);
     go_to(26);
     SEES("25.500 shards start 0-3");
 }
-END_TEST
 
-START_TEST(evicted_record_still_blocks)
+TEST(evicted_record_still_blocks)
 {
     go_to(4.5);
     HEAR(.owns = 15, .unready = true);
@@ -165,9 +164,8 @@ START_TEST(evicted_record_still_blocks)
     SEES("N1");
     LACKS("start");
 }
-END_TEST
 
-START_TEST(shard_beyond_named_layout_is_dropped)
+TEST(shard_beyond_named_layout_is_dropped)
 {
     set_shards(5000, true);
     go_to(3);
@@ -175,20 +173,20 @@ START_TEST(shard_beyond_named_layout_is_dropped)
     SEES("! a number");
     own_all();
 }
-END_TEST
 
 // --- N2 ------------------------------------------------------------------------------------------
 
-START_TEST(newcomer_listens_for_a_lease)
+CASE("N2: readiness");
+
+TEST(newcomer_listens_for_a_lease)
 {
     go_to(3.95);
     LACKS("shards");
     go_to(4);
     SEES("4.000 > shards wants 0-3");
 }
-END_TEST
 
-START_TEST(reconnected_node_does_not_shorten_its_record)
+TEST(reconnected_node_does_not_shorten_its_record)
 {
     own_all();
     link_down(s);
@@ -198,9 +196,8 @@ START_TEST(reconnected_node_does_not_shorten_its_record)
     go_to(8.95);
     LACKS("> shards");
 }
-END_TEST
 
-START_TEST(missed_messages_restart_listening)
+TEST(missed_messages_restart_listening, .loops = 3)
 {
     const enum input_type causes[] = {INPUT_OVERRUN, INPUT_SHARDS_MISSED, INPUT_LINK_UP};
     go_to(5);
@@ -208,9 +205,8 @@ START_TEST(missed_messages_restart_listening)
     go_to(10);
     SEES("9.500 shards start 0-3");
 }
-END_TEST
 
-START_TEST(new_gap_shortens_lease_and_restarts_listening)
+TEST(new_gap_shortens_lease_and_restarts_listening)
 {
     struct params params = params_default;
     params.version = 1;
@@ -223,9 +219,8 @@ START_TEST(new_gap_shortens_lease_and_restarts_listening)
     go_to(10);
     SEES("9.500 shards start 0-1");
 }
-END_TEST
 
-START_TEST(other_layout_keeps_node_out)
+TEST(other_layout_keeps_node_out)
 {
     for (int second = 2; second <= 8; second++) {
         go_to(second);
@@ -235,9 +230,8 @@ START_TEST(other_layout_keeps_node_out)
     SEES("> shards unready");
     LACKS("wants");
 }
-END_TEST
 
-START_TEST(endless_moves_do_not_starve_a_join)
+TEST(endless_moves_do_not_starve_a_join)
 {
     for (int second = 2; second <= 10; second++) {
         go_to(second);
@@ -247,9 +241,8 @@ START_TEST(endless_moves_do_not_starve_a_join)
     }
     SEES("> shards wants");
 }
-END_TEST
 
-START_TEST(lower_layout_wins_when_both_are_ready)
+TEST(lower_layout_wins_when_both_are_ready, .loops = 2)
 {
     go_to(4.5);
     forget_lines();
@@ -257,9 +250,8 @@ START_TEST(lower_layout_wins_when_both_are_ready)
     go_to(5);
     ck_assert(has("unready") == (_i == 0));
 }
-END_TEST
 
-START_TEST(recovered_node_stays_unready_for_a_lease)
+TEST(recovered_node_stays_unready_for_a_lease)
 {
     go_to(4.5);
     enable(s, false);
@@ -268,20 +260,20 @@ START_TEST(recovered_node_stays_unready_for_a_lease)
     go_to(10);
     SEES("9.000 shards start 0-3");
 }
-END_TEST
 
 // --- N3 ------------------------------------------------------------------------------------------
 
-START_TEST(unacknowledged_messages_do_not_renew)
+CASE("N3: lease");
+
+TEST(unacknowledged_messages_do_not_renew)
 {
     own_all();
     acknowledges = false;
     go_to(9);
     SEES("8.890 shards stop 0-3 lease");
 }
-END_TEST
 
-START_TEST(acknowledgement_does_not_cover_lost_messages)
+TEST(acknowledgement_does_not_cover_lost_messages)
 {
     own_all();
     acknowledges = false;
@@ -290,9 +282,8 @@ START_TEST(acknowledgement_does_not_cover_lost_messages)
     proof(s, 6.9);
     LACKS("until");
 }
-END_TEST
 
-START_TEST(want_from_before_until_proves_nothing)
+TEST(want_from_before_until_proves_nothing)
 {
     go_to(4.2);
     HEAR(.owns = 15, .unready = true);
@@ -300,9 +291,8 @@ START_TEST(want_from_before_until_proves_nothing)
     go_to(10);
     LACKS("owns");
 }
-END_TEST
 
-START_TEST(leaving_releases_only_stopped_work)
+TEST(leaving_releases_only_stopped_work, .loops = 2)
 {
     own_all();
     take_input(s, (struct input){.type = INPUT_SHARDS, .shards = {4, 4, true, _i == 0}});
@@ -310,17 +300,17 @@ START_TEST(leaving_releases_only_stopped_work)
     SEES("stop 0-3 stop");
     ck_assert(has("> shards unready\n") == (_i == 1));
 }
-END_TEST
 
 // --- N4 ------------------------------------------------------------------------------------------
 
-START_TEST(want_must_be_a_gap_old)
+CASE("N4: taking");
+
+TEST(want_must_be_a_gap_old)
 {
     own_all();
 }
-END_TEST
 
-START_TEST(want_must_count)
+TEST(want_must_count)
 {
     go_to(3);
     acknowledges = false;
@@ -328,9 +318,8 @@ START_TEST(want_must_count)
     SEES("wants 0-3");
     LACKS("owns");
 }
-END_TEST
 
-START_TEST(want_that_counts_late_is_withdrawn)
+TEST(want_that_counts_late_is_withdrawn)
 {
     go_to(3);
     acknowledges = false;
@@ -339,10 +328,9 @@ START_TEST(want_that_counts_late_is_withdrawn)
     go_to(8.5);
     LACKS("owns");
 }
-END_TEST
 
 // The want was sent at 4 s, and may have reached the broker only at 5 s.
-START_TEST(gap_begins_when_the_want_counts)
+TEST(gap_begins_when_the_want_counts)
 {
     go_to(3.95);
     acknowledges = false;
@@ -351,9 +339,8 @@ START_TEST(gap_begins_when_the_want_counts)
     go_to(7);
     SEES("6.500 > shards owns 0-3");
 }
-END_TEST
 
-START_TEST(work_starts_when_the_taking_counts)
+TEST(work_starts_when_the_taking_counts)
 {
     go_to(5.3);
     acknowledges = false;
@@ -364,10 +351,9 @@ START_TEST(work_starts_when_the_taking_counts)
     proof(s, 5.5);
     SEES("5.700 shards start 0-3");
 }
-END_TEST
 
 // The sender's epoch is the lower one.
-START_TEST(taking_that_has_not_counted_yields_to_an_owner)
+TEST(taking_that_has_not_counted_yields_to_an_owner)
 {
     go_to(5.3);
     acknowledges = false;
@@ -376,9 +362,8 @@ START_TEST(taking_that_has_not_counted_yields_to_an_owner)
     proof(s, 5.5);
     SEES("5.700 shards start 1-3");
 }
-END_TEST
 
-START_TEST(nothing_is_taken_before_the_backlog_is_read)
+TEST(nothing_is_taken_before_the_backlog_is_read, .loops = 2)
 {
     go_to(5.45);
     sleep_until(s, now_s = _i == 0 ? 5.51 : 5.7);
@@ -392,9 +377,8 @@ START_TEST(nothing_is_taken_before_the_backlog_is_read)
     go_to(7);
     LACKS("owns");
 }
-END_TEST
 
-START_TEST(epoch_exceeds_those_received)
+TEST(epoch_exceeds_those_received)
 {
     HEAR(.unready = true, .epoch = EPOCH_MAX / 2);
     own_all();
@@ -403,11 +387,12 @@ START_TEST(epoch_exceeds_those_received)
     HEAR(.owns = 15, .epoch = EPOCH_MAX / 2 + 1, .seq = 7000);
     SEES("conflict");
 }
-END_TEST
 
 // --- N5 to N8 ------------------------------------------------------------------------------------
 
-START_TEST(shard_is_released_after_its_work_has_stopped)
+CASE("N5: giving");
+
+TEST(shard_is_released_after_its_work_has_stopped)
 {
     own_all();
     HEAR(.wants = 12);
@@ -419,9 +404,10 @@ START_TEST(shard_is_released_after_its_work_has_stopped)
     go_to(8.1);
     SEES("8.000 > shards owns 0-1 3");
 }
-END_TEST
 
-START_TEST(message_with_an_older_epoch_is_only_answered)
+CASE("N6: conflicts");
+
+TEST(message_with_an_older_epoch_is_only_answered)
 {
     own_all();
     HEAR(.owns = 15, .epoch = 1);
@@ -429,9 +415,10 @@ START_TEST(message_with_an_older_epoch_is_only_answered)
     SEES("6.138 > shards owns 0-3");
     LACKS("stop");
 }
-END_TEST
 
-START_TEST(disabled_node_waits_for_takers_but_unhealthy_node_does_not)
+CASE("N5: giving");
+
+TEST(disabled_node_waits_for_takers_but_unhealthy_node_does_not, .loops = 2)
 {
     own_all();
     HEAR(.owns = 0);
@@ -446,9 +433,10 @@ START_TEST(disabled_node_waits_for_takers_but_unhealthy_node_does_not)
     }
     SEES(_i == 0 ? "12.000 shards stop 0-3 disabled" : "6.000 shards stop 0-3 disabled");
 }
-END_TEST
 
-START_TEST(conflict_stops_shard_and_keeps_it_listed)
+CASE("N6: conflicts");
+
+TEST(conflict_stops_shard_and_keeps_it_listed, .loops = 2)
 {
     own_all();
     HEAR(.owns = 1, .unready = true, .epoch = EPOCH_MAX, .layout = _i == 0 ? 4 : 5);
@@ -460,9 +448,10 @@ START_TEST(conflict_stops_shard_and_keeps_it_listed)
     go_to(7.5);
     SEES("owns 1-3");
 }
-END_TEST
 
-START_TEST(plan_moves_the_minimum)
+CASE("N7: plan");
+
+TEST(plan_moves_the_minimum)
 {
     const struct shard_set none = {0}, four = {{0x0f}}, three = {{0x70}};
     const struct shard_set *const owns[] = {&none, &three, &four};
@@ -471,18 +460,18 @@ START_TEST(plan_moves_the_minimum)
     shard_plan(owns, 3, 7, targets);
     ck_assert_mem_eq(targets, expected, sizeof expected);
 }
-END_TEST
 
-START_TEST(idle_owner_sends_every_015_lease)
+CASE("N8: sending");
+
+TEST(idle_owner_sends_every_015_lease)
 {
     own_all();
     go_to(7);
     ck_assert_str_eq(seen, "6.400 > shards owns 0-3\n6.400 shards until=9.340\n"
                            "6.850 > shards owns 0-3\n6.850 shards until=9.790\n");
 }
-END_TEST
 
-START_TEST(want_is_answered_and_repeated_for_overdue_owner)
+TEST(want_is_answered_and_repeated_for_overdue_owner)
 {
     go_to(3);
     HEAR(.owns = 1, .unready = true);
@@ -492,64 +481,4 @@ START_TEST(want_is_answered_and_repeated_for_overdue_owner)
     go_to(8.2);
     HEAR(.wants = 1);
     SEES("8.200 > shards owns 0-3");
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 20);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("shards");
-    TCase *tests = add_case(suite, "N1: records");
-    tcase_add_loop_test(tests, record_blocks_for_lease_and_gap, 0, 3);
-    tcase_add_test(tests, record_outlasts_old_message_namesake_and_leave);
-    tcase_add_test(tests, lease_of_record_is_limited);
-    tcase_add_test(tests, evicted_record_still_blocks);
-    tcase_add_test(tests, shard_beyond_named_layout_is_dropped);
-    tests = add_case(suite, "N2: readiness");
-    tcase_add_test(tests, newcomer_listens_for_a_lease);
-    tcase_add_test(tests, reconnected_node_does_not_shorten_its_record);
-    tcase_add_loop_test(tests, missed_messages_restart_listening, 0, 3);
-    tcase_add_test(tests, new_gap_shortens_lease_and_restarts_listening);
-    tcase_add_test(tests, endless_moves_do_not_starve_a_join);
-    tcase_add_test(tests, other_layout_keeps_node_out);
-    tcase_add_loop_test(tests, lower_layout_wins_when_both_are_ready, 0, 2);
-    tcase_add_test(tests, recovered_node_stays_unready_for_a_lease);
-    tests = add_case(suite, "N3: lease");
-    tcase_add_test(tests, unacknowledged_messages_do_not_renew);
-    tcase_add_test(tests, acknowledgement_does_not_cover_lost_messages);
-    tcase_add_test(tests, want_from_before_until_proves_nothing);
-    tcase_add_loop_test(tests, leaving_releases_only_stopped_work, 0, 2);
-    tests = add_case(suite, "N4: taking");
-    tcase_add_test(tests, want_must_be_a_gap_old);
-    tcase_add_test(tests, want_must_count);
-    tcase_add_test(tests, taking_that_has_not_counted_yields_to_an_owner);
-    tcase_add_test(tests, gap_begins_when_the_want_counts);
-    tcase_add_test(tests, want_that_counts_late_is_withdrawn);
-    tcase_add_test(tests, work_starts_when_the_taking_counts);
-    tcase_add_loop_test(tests, nothing_is_taken_before_the_backlog_is_read, 0, 2);
-    tcase_add_test(tests, epoch_exceeds_those_received);
-    tests = add_case(suite, "N5: giving");
-    tcase_add_test(tests, shard_is_released_after_its_work_has_stopped);
-    tcase_add_loop_test(tests, disabled_node_waits_for_takers_but_unhealthy_node_does_not, 0, 2);
-    tests = add_case(suite, "N6: conflicts");
-    tcase_add_test(tests, message_with_an_older_epoch_is_only_answered);
-    tcase_add_loop_test(tests, conflict_stops_shard_and_keeps_it_listed, 0, 2);
-    tests = add_case(suite, "N7: plan");
-    tcase_add_test(tests, plan_moves_the_minimum);
-    tests = add_case(suite, "N8: sending");
-    tcase_add_test(tests, idle_owner_sends_every_015_lease);
-    tcase_add_test(tests, want_is_answered_and_repeated_for_overdue_owner);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Tests how a text/event-stream is read, in whatever pieces it comes.
 #include "ctl/client/sse.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -31,6 +31,9 @@ static void read_text(const char *text)
     ck_assert(sse_read(&sse, text, strlen(text), on_event, NULL));
 }
 
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("sse");
+
 static const char stream[] = ":\n\n"
                              "id: 7.1\ndata: {\"a\": 1}\n\n"
                              "event: x\r\ndata:one\r\ndata: two\r\n\r\n"
@@ -38,24 +41,22 @@ static const char stream[] = ":\n\n"
                              "data: last\n\n";
 static const char in_stream[] = "[{\"a\": 1}][one\ntwo][last]";
 
-START_TEST(events_are_what_stands_between_empty_lines)
+TEST(events_are_what_stands_between_empty_lines)
 {
     read_text(stream);
     ck_assert_str_eq(heard, in_stream);
     ck_assert_str_eq(sse.id, "7.2");
 }
-END_TEST
 
-START_TEST(they_may_come_byte_by_byte)
+TEST(they_may_come_byte_by_byte)
 {
     for (const char *c = stream; *c != '\0'; c++) {
         ck_assert(sse_read(&sse, c, 1, on_event, NULL));
     }
     ck_assert_str_eq(heard, in_stream);
 }
-END_TEST
 
-START_TEST(a_piece_is_forgotten_with_its_stream)
+TEST(a_piece_is_forgotten_with_its_stream)
 {
     read_text("id: 5\ndata: half");
     sse_restart(&sse);
@@ -63,9 +64,8 @@ START_TEST(a_piece_is_forgotten_with_its_stream)
     ck_assert_str_eq(heard, "[whole]");
     ck_assert_str_eq(sse.id, "5");
 }
-END_TEST
 
-START_TEST(a_long_event_is_read_whole)
+TEST(a_long_event_is_read_whole)
 {
     enum { LEN = 300000 };
     static char text[LEN + 1];
@@ -76,22 +76,4 @@ START_TEST(a_long_event_is_read_whole)
     ck_assert_uint_eq(sse.data_len, LEN + 1);
     read_text("\n");
     ck_assert_uint_eq(strlen(heard), sizeof heard - 1);
-}
-END_TEST
-
-int main(void)
-{
-    TCase *tests = tcase_create("sse");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, events_are_what_stands_between_empty_lines);
-    tcase_add_test(tests, they_may_come_byte_by_byte);
-    tcase_add_test(tests, a_piece_is_forgotten_with_its_stream);
-    tcase_add_test(tests, a_long_event_is_read_whole);
-    Suite *suite = suite_create("sse");
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The length and the cause of a station's absence.
 #include "base/util/time_units.h"
+#include "harness/test.h"
 #include "presence/stations/station_absence.h"
-
-#include <check.h>
-#include <stdlib.h>
 
 enum { EPOCH_S = 1800000000, LEAVE_AFTER_S = 30 };
 
@@ -59,7 +57,9 @@ static struct register_time time_at(int64_t seconds)
     return (struct register_time){(seconds + 1) * NS_PER_S, wall_ms(seconds)};
 }
 
-START_TEST(return_has_a_cause_only_if_it_is_certain)
+CASE("R17: causes");
+
+TEST(return_has_a_cause_only_if_it_is_certain, .loops = sizeof returns / sizeof *returns)
 {
     const bool has_will = returns[_i].reason != NAME_EXPIRED;
     struct register_entry entry = {
@@ -80,9 +80,10 @@ START_TEST(return_has_a_cause_only_if_it_is_certain)
     ck_assert_uint_eq(entry.row.absences[0].absent_s, returns[_i].expected.seconds);
     ck_assert_int_eq(entry.row.absences[0].cause, returns[_i].expected.cause);
 }
-END_TEST
 
-START_TEST(restart_within_a_second_is_not_blamed_on_the_network)
+CASE("R17: short");
+
+TEST(restart_within_a_second_is_not_blamed_on_the_network)
 {
     struct register_entry entry = {.row = {.state = NAME_OFFLINE, .seen_ms = wall_ms(0)},
                                    .observed = {.reason = NAME_LOST,
@@ -94,9 +95,10 @@ START_TEST(restart_within_a_second_is_not_blamed_on_the_network)
     ck_assert_uint_eq(entry.row.absences[0].absent_s, 1);
     ck_assert_int_eq(entry.row.absences[0].cause, ABSENCE_UNKNOWN);
 }
-END_TEST
 
-START_TEST(wall_clock_that_is_behind_the_counted_time_gives_no_length)
+CASE("R18: behind");
+
+TEST(wall_clock_that_is_behind_the_counted_time_gives_no_length)
 {
     struct register_entry entry = {
         .ended_ns = time_at(100).ns,
@@ -106,13 +108,14 @@ START_TEST(wall_clock_that_is_behind_the_counted_time_gives_no_length)
     ck_assert_int_eq(entry.row.absences[0].joined_ms, wall_ms(1000));
     ck_assert_int_eq(entry.row.absences[0].missing_ms, 0);
 }
-END_TEST
+
+CASE("R19: join");
 
 static const struct register_row offline = {
     .state = NAME_OFFLINE, .since_ms = 100000, .absences = {{.left_ms = 100000, .is_open = true}}};
 
 // It comes at once, or late with an `absent` that reaches back to the leave, or with a shorter one.
-START_TEST(join_of_an_older_release_ends_only_the_absence_that_it_follows)
+TEST(join_of_an_older_release_ends_only_the_absence_that_it_follows, .loops = 3)
 {
     struct register_row row = {
         .state = NAME_ONLINE, .since_ms = 500000, .absent_s = _i == 1 ? 430 : 50};
@@ -122,10 +125,11 @@ START_TEST(join_of_an_older_release_ends_only_the_absence_that_it_follows)
     ck_assert_int_eq(row.absences[0].joined_ms, _i < 2 ? 500000 : 0);
     ck_assert_uint_eq(row.absences[0].absent_s, _i < 2 ? row.absent_s : 0);
 }
-END_TEST
+
+CASE("R19: leave");
 
 // Its maker has seen the name before the first leave, or after it. The row has a record, or none.
-START_TEST(second_leave_is_another_absence_only_if_the_name_was_seen_between)
+TEST(second_leave_is_another_absence_only_if_the_name_was_seen_between, .loops = 4)
 {
     const bool was_seen = _i % 2 != 0;
     struct register_row row = {
@@ -136,29 +140,4 @@ START_TEST(second_leave_is_another_absence_only_if_the_name_was_seen_between)
     absences_merge(&row, &offline, false);
     ck_assert(row.absences[0].is_open && !row.absences[1].is_open);
     ck_assert_int_eq(row.absences[0].left_ms, was_seen ? 300000 : 100000);
-}
-END_TEST
-
-static void add_case(Suite *suite, const char *name, const TTest *test, int count)
-{
-    TCase *tests = tcase_create(name);
-    tcase_add_loop_test(tests, test, 0, count);
-    suite_add_tcase(suite, tests);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("station_absence");
-    const int count = sizeof returns / sizeof *returns;
-    add_case(suite, "R17: causes", return_has_a_cause_only_if_it_is_certain, count);
-    add_case(suite, "R17: short", restart_within_a_second_is_not_blamed_on_the_network, 1);
-    add_case(suite, "R18: behind", wall_clock_that_is_behind_the_counted_time_gives_no_length, 1);
-    add_case(suite, "R19: join", join_of_an_older_release_ends_only_the_absence_that_it_follows, 3);
-    add_case(suite, "R19: leave", second_leave_is_another_absence_only_if_the_name_was_seen_between,
-             4);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
