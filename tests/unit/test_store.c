@@ -4,9 +4,9 @@
 // where it has to fail.
 #include "base/util/hash.h"
 #include "disk.h"
+#include "harness/test.h"
 #include "strict/storage/store.h"
 
-#include <check.h>
 #include <signal.h>
 #include <sqlite3.h>
 #include <stdio.h>
@@ -232,7 +232,10 @@ static bool holds(const struct content *c)
 
 // --- A file --------------------------------------------------------------------------------------
 
-START_TEST(a_new_file_has_no_member)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
+CASE("files");
+
+TEST(a_new_file_has_no_member)
 {
     struct stat metadata;
     ck_assert_int_eq(open_store(path), 0);
@@ -242,9 +245,8 @@ START_TEST(a_new_file_has_no_member)
     ck_assert_uint_eq(metadata.st_mode & 0777, 0600); // and nobody else reads it
     close_store();
 }
-END_TEST
 
-START_TEST(what_is_stored_is_there_again)
+TEST(what_is_stored_is_there_again)
 {
     static struct content c;
     ck_assert_int_eq(open_store(path), 0);
@@ -258,9 +260,8 @@ START_TEST(what_is_stored_is_there_again)
     ck_assert(holds(&c));
     close_store();
 }
-END_TEST
 
-START_TEST(a_snapshot_without_a_batch_counts_for_nothing)
+TEST(a_snapshot_without_a_batch_counts_for_nothing)
 {
     static struct content c;
     ck_assert_int_eq(open_store(path), 0);
@@ -276,10 +277,9 @@ START_TEST(a_snapshot_without_a_batch_counts_for_nothing)
     ck_assert(holds(&c));
     close_store();
 }
-END_TEST
 
 // As after `reset --delete`.
-START_TEST(everything_can_be_forgotten_in_one_transaction)
+TEST(everything_can_be_forgotten_in_one_transaction)
 {
     static struct content c;
     const struct store_metadata nobody = {0};
@@ -295,7 +295,6 @@ START_TEST(everything_can_be_forgotten_in_one_transaction)
     ck_assert_uint_eq(run_life(&c, 14), 14);
     close_store();
 }
-END_TEST
 
 static void print_value(void *context, const struct store_value *value)
 {
@@ -304,7 +303,7 @@ static void print_value(void *context, const struct store_value *value)
     snprintf(text + len, WHY_BYTES - len, "%s=%.*s;", value->name, (int)value->len, value->data);
 }
 
-START_TEST(named_values_are_set_replaced_and_deleted)
+TEST(named_values_are_set_replaced_and_deleted)
 {
     const uint8_t *bytes = (const uint8_t *)"xyz";
     const struct store_value first[] = {{"a", bytes, 3}, {"b", bytes, 2}, {"c", bytes, 1}};
@@ -322,9 +321,8 @@ START_TEST(named_values_are_set_replaced_and_deleted)
     ck_assert_str_eq(text, "b=z;c=x;d=;");
     close_store();
 }
-END_TEST
 
-START_TEST(a_write_need_not_wait_for_a_snapshot)
+TEST(a_write_need_not_wait_for_a_snapshot)
 {
     static uint8_t bytes[8 * 1024 * 1024];
     int prepared = 1;
@@ -339,9 +337,8 @@ START_TEST(a_write_need_not_wait_for_a_snapshot)
     ck_assert_uint_ge(entry.index, 16); // of 32 pieces, between which there is a turn each
     close_store();
 }
-END_TEST
 
-START_TEST(a_copy_is_made_while_writes_go_on)
+TEST(a_copy_is_made_while_writes_go_on)
 {
     static struct content c, then;
     char copy[PATH_BYTES + 8];
@@ -367,9 +364,8 @@ START_TEST(a_copy_is_made_while_writes_go_on)
     ck_assert(holds(&then));
     close_store();
 }
-END_TEST
 
-START_TEST(a_store_can_be_closed_while_it_works)
+TEST(a_store_can_be_closed_while_it_works)
 {
     static uint8_t bytes[4 * 1024 * 1024];
     static struct content c;
@@ -389,7 +385,6 @@ START_TEST(a_store_can_be_closed_while_it_works)
     ck_assert(holds(&c));
     close_store();
 }
-END_TEST
 
 // Lives on in a process of its own, which tells of each transaction when it is stored.
 static void live_and_tell(struct content *c, int out)
@@ -424,7 +419,7 @@ static uint64_t kill_a_life(struct content *c, int transactions)
     return stored;
 }
 
-START_TEST(a_killed_process_has_stored_what_it_told_of)
+TEST(a_killed_process_has_stored_what_it_told_of)
 {
     static struct content c;
     for (int i = 0; i < 12; i++) {
@@ -436,7 +431,6 @@ START_TEST(a_killed_process_has_stored_what_it_told_of)
         close_store();
     }
 }
-END_TEST
 
 // --- Files that are not to be trusted ------------------------------------------------------------
 
@@ -518,7 +512,7 @@ static const struct {
      "attempt to write a readonly database"},
 };
 
-START_TEST(a_bad_file_is_refused_with_a_sentence)
+TEST(a_bad_file_is_refused_with_a_sentence, .loops = sizeof bad_files / sizeof *bad_files)
 {
     bad_files[_i].make();
     ck_assert_int_eq(open_store(path), -1);
@@ -526,9 +520,8 @@ START_TEST(a_bad_file_is_refused_with_a_sentence)
     ck_assert_msg(strstr(why, bad_files[_i].why) == why, "%s", why);
     ck_assert_msg(strstr(why, bad_files[_i].sqlite) != NULL, "%s", why);
 }
-END_TEST
 
-START_TEST(a_file_of_another_program_is_left_as_it_is)
+TEST(a_file_of_another_program_is_left_as_it_is)
 {
     struct stat before, after;
     make_foreign();
@@ -538,10 +531,9 @@ START_TEST(a_file_of_another_program_is_left_as_it_is)
     ck_assert_int_eq(stat(path, &after), 0);
     ck_assert_int_eq(before.st_mtim.tv_nsec, after.st_mtim.tv_nsec);
 }
-END_TEST
 
 // The other one has the file until it is killed.
-START_TEST(two_processes_never_have_one_file)
+TEST(two_processes_never_have_one_file)
 {
     int ready[2], status;
     char is_open;
@@ -563,7 +555,6 @@ START_TEST(two_processes_never_have_one_file)
     close(ready[0]);
     close(ready[1]);
 }
-END_TEST
 
 // Each takes something away that the log or the snapshot needs.
 static const char *const damages[] = {
@@ -604,7 +595,7 @@ static void ignore_part(void *context, const uint8_t *bytes, size_t len)
     (void)len;
 }
 
-START_TEST(a_damaged_file_is_refused)
+TEST(a_damaged_file_is_refused, .loops = sizeof damages / sizeof *damages)
 {
     make_store();
     change(damages[_i]);
@@ -622,7 +613,6 @@ START_TEST(a_damaged_file_is_refused)
     ck_assert_int_eq(write_batch(&(struct store_batch){.me = &me}), -1);
     close_store();
 }
-END_TEST
 
 static void put_file(const uint8_t *bytes, size_t len)
 {
@@ -640,7 +630,7 @@ static bool is_readable(void)
 }
 
 // Every second flip hits the header of a page. FLIPS in the environment sets their number.
-START_TEST(a_flipped_bit_is_refused_or_harmless)
+TEST(a_flipped_bit_is_refused_or_harmless)
 {
     static uint8_t bytes[2 * SNAPSHOT_BYTES];
     static struct content c;
@@ -669,9 +659,8 @@ START_TEST(a_flipped_bit_is_refused_or_harmless)
     }
     ck_assert_int_gt(refused, flips / 2);
 }
-END_TEST
 
-START_TEST(a_damaged_store_is_set_aside)
+TEST(a_damaged_store_is_set_aside)
 {
     char aside[PATH_BYTES + 8];
     snprintf(aside, sizeof aside, "%s.damaged", path);
@@ -689,7 +678,6 @@ START_TEST(a_damaged_store_is_set_aside)
     ck_assert(!is_readable());
     close_store();
 }
-END_TEST
 
 // --- The write-ahead log and the commit mark -----------------------------------------------------
 
@@ -778,7 +766,8 @@ static void damage_wal(enum wal_damage damage)
     }
 }
 
-START_TEST(damaged_wal_is_reported_until_the_next_write)
+TEST(damaged_wal_is_reported_until_the_next_write,
+     .loops = sizeof last_batches / sizeof *last_batches * WAL_DAMAGES)
 {
     crash_after(&last_batches[_i / WAL_DAMAGES]);
     damage_wal((enum wal_damage)(_i % WAL_DAMAGES));
@@ -787,25 +776,22 @@ START_TEST(damaged_wal_is_reported_until_the_next_write)
     crash_after(&last_batches[0]);
     ck_assert(!opens_behind());
 }
-END_TEST
 
-START_TEST(intact_wal_is_not_reported)
+TEST(intact_wal_is_not_reported, .loops = sizeof last_batches / sizeof *last_batches)
 {
     crash_after(&last_batches[_i]);
     ck_assert(!opens_behind());
     ck_assert_int_ne(access(beside_store(STORE_MARK_SUFFIX).text, F_OK), 0);
 }
-END_TEST
 
-START_TEST(damaged_commit_mark_is_ignored)
+TEST(damaged_commit_mark_is_ignored)
 {
     crash_after(&last_batches[0]);
     flip_bit(beside_store(STORE_MARK_SUFFIX).text, 16); // the top byte of the index
     ck_assert(!opens_behind());
 }
-END_TEST
 
-START_TEST(close_waits_for_the_flush_of_the_mark)
+TEST(close_waits_for_the_flush_of_the_mark)
 {
     ck_assert_int_eq(open_store(path), 0);
     ck_assert(store_flush_mark(store));
@@ -815,9 +801,8 @@ START_TEST(close_waits_for_the_flush_of_the_mark)
     close_store();
     ck_assert(!uv_loop_alive(&loop));
 }
-END_TEST
 
-START_TEST(member_list_survives_the_loss_of_the_wal)
+TEST(member_list_survives_the_loss_of_the_wal)
 {
     struct store_batch members = last_batches[0];
     members.changes_members = true;
@@ -825,9 +810,11 @@ START_TEST(member_list_survives_the_loss_of_the_wal)
     ck_assert_int_eq(size_of(beside_store("-wal").text), 0);
     ck_assert(!opens_behind());
 }
-END_TEST
 
 // --- Disks that fail -----------------------------------------------------------------------------
+
+FIXTURE(.set_up = set_up_disk, .tear_down = tear_down_disk, .timeout_s = 60);
+CASE("disks");
 
 static const struct {
     int code;
@@ -838,7 +825,7 @@ static const struct {
 };
 
 // After a flush that has failed the next one may succeed, though what it should flush is lost.
-START_TEST(a_store_that_has_failed_writes_no_more)
+TEST(a_store_that_has_failed_writes_no_more, .loops = sizeof failures / sizeof *failures)
 {
     static struct content c;
     ck_assert_int_eq(open_store("g"), 0);
@@ -855,7 +842,6 @@ START_TEST(a_store_that_has_failed_writes_no_more)
     close_store();
     ck_assert_int_eq(disk_count(), count);
 }
-END_TEST
 
 // Lives until the disk fails at `count`, loses the power, and opens what is left. Whether that is
 // what was stored last, or what was about to be.
@@ -881,7 +867,7 @@ static bool survives(long at, unsigned seed)
 }
 
 // Moments spread over a life. MOMENTS=7770 in the environment has all.
-START_TEST(a_loss_of_power_takes_nothing_that_was_stored)
+TEST(a_loss_of_power_takes_nothing_that_was_stored)
 {
     const char *preference = getenv("MOMENTS");
     long moments = preference != NULL ? strtol(preference, NULL, 10) : 30;
@@ -892,9 +878,8 @@ START_TEST(a_loss_of_power_takes_nothing_that_was_stored)
         disk_set_up();
     }
 }
-END_TEST
 
-START_TEST(that_would_be_seen_on_a_disk_that_does_not_flush)
+TEST(that_would_be_seen_on_a_disk_that_does_not_flush)
 {
     int lost = 0;
     for (long at = 100; at < 700; at += 60) {
@@ -905,11 +890,10 @@ START_TEST(that_would_be_seen_on_a_disk_that_does_not_flush)
     }
     ck_assert_int_ge(lost, 6);
 }
-END_TEST
 
 // A killed process leaves what it has written and not flushed to the system. Who reads it and
 // believes it must not lose it with the power.
-START_TEST(what_a_killed_process_has_left_is_flushed_before_it_is_believed)
+TEST(what_a_killed_process_has_left_is_flushed_before_it_is_believed)
 {
     static struct content c;
     int unflushed = 0;
@@ -934,12 +918,11 @@ START_TEST(what_a_killed_process_has_left_is_flushed_before_it_is_believed)
     }
     ck_assert_int_gt(unflushed, 0);
 }
-END_TEST
 
 // --- Pauses --------------------------------------------------------------------------------------
 
 // What a transaction reads and writes; those that move what SQLite has written ahead are none.
-START_TEST(a_long_log_goes_little_by_little)
+TEST(a_long_log_goes_little_by_little)
 {
     enum { BATCH = 1000, LOG = 8 * BATCH, ROUNDS = 100 };
     static struct store_entry entries[BATCH];
@@ -969,7 +952,6 @@ START_TEST(a_long_log_goes_little_by_little)
     ck_assert_uint_le(last, 2 * 4200); // and nothing is left of it
     close_store();
 }
-END_TEST
 
 // --- Migration and size
 // ---------------------------------------------------------------------------
@@ -989,7 +971,7 @@ static void make_format_1(struct content *c)
            "VACUUM; PRAGMA journal_mode = WAL");
 }
 
-START_TEST(a_migration_survives_a_loss_of_power)
+TEST(a_migration_survives_a_loss_of_power)
 {
     static struct content c;
     bool is_migrated = false;
@@ -1008,9 +990,11 @@ START_TEST(a_migration_survives_a_loss_of_power)
         disk_set_up();
     }
 }
-END_TEST
 
-START_TEST(a_mostly_empty_file_shrinks)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
+CASE("files");
+
+TEST(a_mostly_empty_file_shrinks)
 {
     static uint8_t bytes[8 * 1024 * 1024];
     static struct content c;
@@ -1030,54 +1014,4 @@ START_TEST(a_mostly_empty_file_shrinks)
     ck_assert_int_eq(open_store(path), 0);
     ck_assert(holds(&c));
     close_store();
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("store");
-    TCase *files = tcase_create("files");
-    tcase_add_checked_fixture(files, set_up, tear_down);
-    tcase_set_timeout(files, 60);
-    tcase_add_test(files, a_new_file_has_no_member);
-    tcase_add_test(files, what_is_stored_is_there_again);
-    tcase_add_test(files, a_snapshot_without_a_batch_counts_for_nothing);
-    tcase_add_test(files, everything_can_be_forgotten_in_one_transaction);
-    tcase_add_test(files, named_values_are_set_replaced_and_deleted);
-    tcase_add_test(files, a_write_need_not_wait_for_a_snapshot);
-    tcase_add_test(files, a_copy_is_made_while_writes_go_on);
-    tcase_add_test(files, a_store_can_be_closed_while_it_works);
-    tcase_add_test(files, a_killed_process_has_stored_what_it_told_of);
-    tcase_add_loop_test(files, a_bad_file_is_refused_with_a_sentence, 0,
-                        sizeof bad_files / sizeof *bad_files);
-    tcase_add_test(files, a_file_of_another_program_is_left_as_it_is);
-    tcase_add_test(files, two_processes_never_have_one_file);
-    tcase_add_loop_test(files, a_damaged_file_is_refused, 0, sizeof damages / sizeof *damages);
-    tcase_add_test(files, a_flipped_bit_is_refused_or_harmless);
-    tcase_add_test(files, a_damaged_store_is_set_aside);
-    const int kinds = sizeof last_batches / sizeof *last_batches;
-    tcase_add_loop_test(files, damaged_wal_is_reported_until_the_next_write, 0,
-                        kinds * WAL_DAMAGES);
-    tcase_add_loop_test(files, intact_wal_is_not_reported, 0, kinds);
-    tcase_add_test(files, damaged_commit_mark_is_ignored);
-    tcase_add_test(files, close_waits_for_the_flush_of_the_mark);
-    tcase_add_test(files, member_list_survives_the_loss_of_the_wal);
-    tcase_add_test(files, a_mostly_empty_file_shrinks);
-    suite_add_tcase(suite, files);
-    TCase *disks = tcase_create("disks");
-    tcase_add_checked_fixture(disks, set_up_disk, tear_down_disk);
-    tcase_set_timeout(disks, 60);
-    tcase_add_loop_test(disks, a_store_that_has_failed_writes_no_more, 0,
-                        sizeof failures / sizeof *failures);
-    tcase_add_test(disks, a_loss_of_power_takes_nothing_that_was_stored);
-    tcase_add_test(disks, that_would_be_seen_on_a_disk_that_does_not_flush);
-    tcase_add_test(disks, what_a_killed_process_has_left_is_flushed_before_it_is_believed);
-    tcase_add_test(disks, a_long_log_goes_little_by_little);
-    tcase_add_test(disks, a_migration_survives_a_loss_of_power);
-    suite_add_tcase(suite, disks);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
