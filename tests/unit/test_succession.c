@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The clauses of the watchdog's rule (L12) that random worlds rarely reach.
 #include "base/util/time_units.h"
+#include "harness/test.h"
 #include "service/rules/sequence.h"
 #include "service/rules/succession.h"
-
-#include <check.h>
-#include <stdlib.h>
 
 static struct succession state;
 static int64_t now_ns;
@@ -28,29 +26,29 @@ static void lead_and_step_down(void)
     ck_assert(succession_must_wait(&state, now_ns));
 }
 
-START_TEST(only_the_first_successor_gets_a_report)
+FIXTURE(.set_up = lead_and_step_down);
+CASE("L12: watchdog");
+
+TEST(only_the_first_successor_gets_a_report)
 {
     ck_assert_uint_eq(step(SUCCESSION_OTHER_LEADER, 9), 0);
     ck_assert_uint_eq(step(SUCCESSION_OTHER_LEADER, 11), 11);
     ck_assert_uint_eq(step(SUCCESSION_OTHER_LEADER, 12), 11);
 }
-END_TEST
 
-START_TEST(a_late_successor_gets_no_report)
+TEST(a_late_successor_gets_no_report)
 {
     now_ns += 7 * NS_PER_S;
     ck_assert_uint_eq(step(SUCCESSION_OTHER_LEADER, 11), 0);
 }
-END_TEST
 
-START_TEST(its_own_successor_does_not_wait)
+TEST(its_own_successor_does_not_wait)
 {
     step(SUCCESSION_STEADY, 11);
     ck_assert(!succession_must_wait(&state, now_ns));
 }
-END_TEST
 
-START_TEST(a_returning_leader_needs_a_report_for_its_epoch)
+TEST(a_returning_leader_needs_a_report_for_its_epoch)
 {
     step(SUCCESSION_OTHER_LEADER, 11);
     step(SUCCESSION_STEADY, 12);
@@ -59,9 +57,8 @@ START_TEST(a_returning_leader_needs_a_report_for_its_epoch)
     step(SUCCESSION_CLEAN_STOP, 12);
     ck_assert(!succession_must_wait(&state, now_ns));
 }
-END_TEST
 
-START_TEST(a_failed_stop_counts_after_the_grace_period)
+TEST(a_failed_stop_counts_after_the_grace_period)
 {
     struct sequence sequence = {SEQUENCE_STOPPING, .grace_ns = 90 * NS_PER_S,
                                 .items = {{ITEM_EXTERNAL, .phase = PHASE_ACTIVE}}};
@@ -73,9 +70,8 @@ START_TEST(a_failed_stop_counts_after_the_grace_period)
     sequence_result(&sequence, 0, RESOURCE_STOPPED, 0, 90 * NS_PER_S);
     ck_assert_int_eq(sequence_find_stuck(&sequence, 90 * NS_PER_S), -1);
 }
-END_TEST
 
-START_TEST(a_command_that_outlives_its_kill_is_stuck)
+TEST(a_command_that_outlives_its_kill_is_stuck)
 {
     struct sequence sequence = {SEQUENCE_STOPPING,
                                 .items = {{ITEM_PROCESS, .phase = PHASE_ACTIVE}}};
@@ -84,30 +80,4 @@ START_TEST(a_command_that_outlives_its_kill_is_stuck)
         sequence_result(&sequence, 0, RESOURCE_CHANGING, 0, second * NS_PER_S);
         ck_assert_int_eq(sequence_find_stuck(&sequence, second * NS_PER_S), second < 31 ? -1 : 0);
     }
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tests = tcase_create(name);
-    tcase_add_checked_fixture(tests, lead_and_step_down, NULL);
-    suite_add_tcase(suite, tests);
-    return tests;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("succession");
-    TCase *tests = add_case(suite, "L12: watchdog");
-    tcase_add_test(tests, only_the_first_successor_gets_a_report);
-    tcase_add_test(tests, a_late_successor_gets_no_report);
-    tcase_add_test(tests, its_own_successor_does_not_wait);
-    tcase_add_test(tests, a_returning_leader_needs_a_report_for_its_epoch);
-    tcase_add_test(tests, a_failed_stop_counts_after_the_grace_period);
-    tcase_add_test(tests, a_command_that_outlives_its_kill_is_stuck);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

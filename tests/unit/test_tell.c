@@ -4,12 +4,11 @@
 #include "asyncactor/actor.h"
 #include "core/wire/codec.h"
 #include "fake.h"
+#include "harness/test.h"
 #include "lib/link/link.h"
 
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 // --- A transport that keeps what it is given -----------------------------------------------------
@@ -121,7 +120,10 @@ static uint64_t dropped(enum drop drop)
 
 // --- The tests -----------------------------------------------------------------------------------
 
-START_TEST(what_is_told_travels_beside_the_group)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("tell");
+
+TEST(what_is_told_travels_beside_the_group)
 {
     struct members_buffer members;
     struct message m;
@@ -133,9 +135,8 @@ START_TEST(what_is_told_travels_beside_the_group)
     ck_assert_uint_eq(m.data_len, 5);
     ck_assert_mem_eq(m.data, "hello", 5);
 }
-END_TEST
 
-START_TEST(nothing_is_told_while_the_link_is_down)
+TEST(nothing_is_told_while_the_link_is_down)
 {
     ck_assert_int_eq(actor_tell(actor, "hello", 5), ACTOR_ESTATE);
     come_up();
@@ -144,9 +145,8 @@ START_TEST(nothing_is_told_while_the_link_is_down)
     ck_assert_int_eq(actor_tell(actor, "hello", 5), ACTOR_ESTATE);
     ck_assert_uint_eq(sent_len, 0);
 }
-END_TEST
 
-START_TEST(another_node_is_heard)
+TEST(another_node_is_heard)
 {
     come_up();
     hear("g/@", "b", 7);
@@ -154,9 +154,8 @@ START_TEST(another_node_is_heard)
     hear("h/@", "b", 7);
     ck_assert_int_eq(heard_count, 1);
 }
-END_TEST
 
-START_TEST(an_echo_is_not_heard_and_another_of_this_name_is_counted)
+TEST(an_echo_is_not_heard_and_another_of_this_name_is_counted)
 {
     come_up();
     ck_assert_int_eq(actor_tell(actor, "hello", 5), ACTOR_OK);
@@ -166,18 +165,16 @@ START_TEST(an_echo_is_not_heard_and_another_of_this_name_is_counted)
     ck_assert_uint_eq(dropped(DROP_OWN_NAME), 1);
     ck_assert_int_eq(heard_count, 0);
 }
-END_TEST
 
-START_TEST(in_the_group_itself_a_tell_is_refused)
+TEST(in_the_group_itself_a_tell_is_refused)
 {
     come_up();
     hear("g", "b", 7);
     ck_assert_uint_eq(dropped(DROP_TYPE), 1);
     ck_assert_int_eq(heard_count, 0);
 }
-END_TEST
 
-START_TEST(no_more_is_told_than_a_packet_takes)
+TEST(no_more_is_told_than_a_packet_takes)
 {
     static const size_t rooms[] = {4096, 460, 60};
     uint8_t payload[MESSAGE_MAX_BYTES] = {0};
@@ -194,9 +191,8 @@ START_TEST(no_more_is_told_than_a_packet_takes)
     room = 20;
     ck_assert_uint_eq(actor_tell_max(actor), 0);
 }
-END_TEST
 
-START_TEST(where_there_is_no_channel_for_it_nothing_can_be_told)
+TEST(where_there_is_no_channel_for_it_nothing_can_be_told)
 {
     struct actor_config *config = actor_config_new();
     struct actor *other = NULL;
@@ -208,7 +204,6 @@ START_TEST(where_there_is_no_channel_for_it_nothing_can_be_told)
     actor_free(other);
     actor_config_free(config);
 }
-END_TEST
 
 // --- What a node announces, where its transport tells nobody -------------------------------------
 
@@ -232,7 +227,7 @@ static bool tells_about_itself(void)
            memcmp(m.data, "about{\"incarnation\":", 20) == 0;
 }
 
-START_TEST(a_node_tells_three_times_what_it_announces)
+TEST(a_node_tells_three_times_what_it_announces)
 {
     actor_link_dispatch(node); // what is announced leaves in the next round
     let_it_tell();             // while the link is down
@@ -244,9 +239,8 @@ START_TEST(a_node_tells_three_times_what_it_announces)
     }
     ck_assert(!uv_is_active((uv_handle_t *)&node->announcer.timer));
 }
-END_TEST
 
-START_TEST(a_node_tells_it_once_more_when_somebody_comes)
+TEST(a_node_tells_it_once_more_when_somebody_comes)
 {
     static const char init[] = "\xa2\x64node\x61"
                                "b\x61t\x64init";
@@ -260,9 +254,8 @@ START_TEST(a_node_tells_it_once_more_when_somebody_comes)
     opened.host_ops->message(opened.host, "g", init, sizeof init - 1);
     ck_assert(!uv_is_active((uv_handle_t *)&node->announcer.timer));
 }
-END_TEST
 
-START_TEST(what_another_announces_is_known_and_nothing_for_programs)
+TEST(what_another_announces_is_known_and_nothing_for_programs)
 {
     char about[64] = "";
     come_up();
@@ -275,10 +268,9 @@ START_TEST(what_another_announces_is_known_and_nothing_for_programs)
     ck_assert_int_eq(actor_peer_about(node, "a", about, sizeof about), ACTOR_EINVAL);
     ck_assert_int_eq(heard_count, 0);
 }
-END_TEST
 
 // Nobody would ever tell that one of them has gone.
-START_TEST(of_many_the_newest_are_known)
+TEST(of_many_the_newest_are_known)
 {
     char name[16], about[64];
     come_up();
@@ -289,29 +281,4 @@ START_TEST(of_many_the_newest_are_known)
     ck_assert_int_eq(actor_peer_about(node, "n4999", about, sizeof about), 2);
     ck_assert_int_eq(actor_peer_about(node, "n904", about, sizeof about), 2);
     ck_assert_int_eq(actor_peer_about(node, "n903", about, sizeof about), ACTOR_EINVAL);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("tell");
-    TCase *tests = tcase_create("tell");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, what_is_told_travels_beside_the_group);
-    tcase_add_test(tests, nothing_is_told_while_the_link_is_down);
-    tcase_add_test(tests, another_node_is_heard);
-    tcase_add_test(tests, an_echo_is_not_heard_and_another_of_this_name_is_counted);
-    tcase_add_test(tests, in_the_group_itself_a_tell_is_refused);
-    tcase_add_test(tests, no_more_is_told_than_a_packet_takes);
-    tcase_add_test(tests, where_there_is_no_channel_for_it_nothing_can_be_told);
-    tcase_add_test(tests, a_node_tells_three_times_what_it_announces);
-    tcase_add_test(tests, a_node_tells_it_once_more_when_somebody_comes);
-    tcase_add_test(tests, what_another_announces_is_known_and_nothing_for_programs);
-    tcase_add_test(tests, of_many_the_newest_are_known);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Packets as MessagePack: what Python nodes sent over Serf is understood, what we send is what they
 // read, and whatever breaks a rule is refused for the reason for which it is in CBOR.
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/wire/codec.h"
 #include "core/wire/transcode.h"
+#include "harness/test.h"
 
 #define BYTES(text) (const uint8_t *)(text), sizeof(text) - 1
 
@@ -30,6 +30,8 @@ static size_t encode(const struct message *m, uint8_t *packet, size_t size)
 // --- What Python nodes of asyncactor 0.24 sent, as Serf agents passed it on ---------------------
 // -----------------------------
 
+CASE("translate");
+
 #define PYTHON_INIT "\x82\xa1t\xa4init\xa4node\xa1\x61"
 #define PYTHON_VERS                                                                     \
     "\x89\xa1t\xa4vers\xa4node\xa1\x61\xa5"                                             \
@@ -46,7 +48,7 @@ static const struct {
     {BYTES(PYTHON_INIT)}, {BYTES(PYTHON_VERS)}, {BYTES(PYTHON_PING)}, {BYTES(PYTHON_HIST)}};
 enum { RECORDED = sizeof recorded / sizeof *recorded };
 
-START_TEST(what_python_nodes_said_is_understood)
+TEST(what_python_nodes_said_is_understood)
 {
     struct message m;
     ck_assert_int_eq(decode(BYTES(PYTHON_INIT), &m), DROP_NONE);
@@ -62,19 +64,17 @@ START_TEST(what_python_nodes_said_is_understood)
     ck_assert_uint_eq(m.history.count, 2);
     ck_assert(name_equal(m.history.names[1], name_of("a")));
 }
-END_TEST
 
-START_TEST(what_is_cut_short_is_refused)
+TEST(what_is_cut_short_is_refused, .loops = RECORDED)
 {
     struct message m;
     for (size_t len = 0; len < recorded[_i].len; len++) {
         ck_assert_int_eq(decode(recorded[_i].bytes, len, &m), DROP_MALFORMED);
     }
 }
-END_TEST
 
 // M2: a byte that is changed leads to a refusal, or to a message that could have been sent.
-START_TEST(any_byte_changed_does_no_harm)
+TEST(any_byte_changed_does_no_harm, .loops = RECORDED)
 {
     struct message m, again;
     uint8_t packet[MESSAGE_MAX_BYTES], changed[128];
@@ -91,12 +91,11 @@ START_TEST(any_byte_changed_does_no_harm)
         changed[at] = recorded[_i].bytes[at];
     }
 }
-END_TEST
 
 // --- What we send --------------------------------------------------------------------------------
 
 // The keys are in the order of M1, which Python nodes do not mind; the rest is as they write it.
-START_TEST(a_beacon_is_written_as_messagepack)
+TEST(a_beacon_is_written_as_messagepack)
 {
     static const char want[] =
         "\x84\xa4node\xa1\x62\xa5value\x2a\xa7history\x92\xa1\x62\xa1\x61\xa1t\xa4ping";
@@ -111,9 +110,8 @@ START_TEST(a_beacon_is_written_as_messagepack)
         ck_assert_uint_eq(encode(&m, packet, size), 0);
     }
 }
-END_TEST
 
-START_TEST(seconds_are_doubles_and_force_in_is_a_boolean)
+TEST(seconds_are_doubles_and_force_in_is_a_boolean)
 {
     const struct message m = {
         .type = MESSAGE_VERS, .node = name_of("a"), .params = params_default, .nonce = NONCE_MAX};
@@ -126,7 +124,6 @@ START_TEST(seconds_are_doubles_and_force_in_is_a_boolean)
     ck_assert_uint_eq(again.nonce, NONCE_MAX);
     ck_assert_int_eq(params_compare(&again.params, &m.params), 0);
 }
-END_TEST
 
 // Values of every kind, and at the edges of each, as CBOR. The test translates each to MessagePack
 // and back.
@@ -147,7 +144,7 @@ static const struct {
     {BYTES("\x84\x01\x82\x61x\xf4\x80\x40")},
 };
 
-START_TEST(a_value_stays_what_it_is)
+TEST(a_value_stays_what_it_is, .loops = sizeof values / sizeof *values)
 {
     const struct message m = {.type = MESSAGE_HIST,
                               .value = {values[_i].cbor, values[_i].len},
@@ -159,9 +156,8 @@ START_TEST(a_value_stays_what_it_is)
     ck_assert_uint_eq(again.value.len, m.value.len);
     ck_assert_mem_eq(again.value.cbor, m.value.cbor, m.value.len);
 }
-END_TEST
 
-START_TEST(a_number_below_what_messagepack_has_is_not_written)
+TEST(a_number_below_what_messagepack_has_is_not_written)
 {
     const struct message m = {.type = MESSAGE_HIST,
                               .value = {(const uint8_t *)"\x3b\x80\x00\x00\x00\x00\x00\x00\x00", 9},
@@ -169,7 +165,6 @@ START_TEST(a_number_below_what_messagepack_has_is_not_written)
     uint8_t packet[MESSAGE_MAX_BYTES];
     ck_assert_uint_eq(encode(&m, packet, sizeof packet), 0);
 }
-END_TEST
 
 // --- What is refused ----------------------------------------------------------------------------
 
@@ -196,52 +191,26 @@ static const struct {
     {BYTES("\x82\xa1t\xa4init\xa1t\xa4init"), DROP_KEY},
 };
 
-START_TEST(what_breaks_a_rule_is_refused_for_it)
+TEST(what_breaks_a_rule_is_refused_for_it, .loops = sizeof refused / sizeof *refused)
 {
     struct message m;
     ck_assert_int_eq(decode(refused[_i].bytes, refused[_i].len, &m), refused[_i].reason);
 }
-END_TEST
 
-START_TEST(more_than_4_KiB_are_refused)
+TEST(more_than_4_KiB_are_refused)
 {
     static const uint8_t nothing[MESSAGE_MAX_BYTES + 1];
     struct message m;
     ck_assert_int_eq(decode(nothing, sizeof nothing - 1, &m), DROP_TRAILING);
     ck_assert_int_eq(decode(nothing, sizeof nothing, &m), DROP_TOO_LONG);
 }
-END_TEST
 
 // Everything is a byte longer in CBOR at most.
-START_TEST(the_longest_packet_has_room_as_cbor)
+TEST(the_longest_packet_has_room_as_cbor)
 {
     static uint8_t packet[MESSAGE_MAX_BYTES] = "\xdc\x0f\xfd", cbor[TRANSCODE_CBOR_MAX];
     size_t len = 0;
     memset(packet + 3, 0x7f, sizeof packet - 3); // 24 to 127 take two bytes there
     ck_assert_int_eq(transcode_to_cbor(packet, sizeof packet, cbor, &len), DROP_NONE);
     ck_assert_uint_eq(len, 3 + 2 * (sizeof packet - 3));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("translate");
-    TCase *tests = tcase_create("translate");
-    tcase_add_test(tests, what_python_nodes_said_is_understood);
-    tcase_add_loop_test(tests, what_is_cut_short_is_refused, 0, RECORDED);
-    tcase_add_loop_test(tests, any_byte_changed_does_no_harm, 0, RECORDED);
-    tcase_add_test(tests, a_beacon_is_written_as_messagepack);
-    tcase_add_test(tests, seconds_are_doubles_and_force_in_is_a_boolean);
-    tcase_add_loop_test(tests, a_value_stays_what_it_is, 0, sizeof values / sizeof *values);
-    tcase_add_test(tests, a_number_below_what_messagepack_has_is_not_written);
-    tcase_add_loop_test(tests, what_breaks_a_rule_is_refused_for_it, 0,
-                        sizeof refused / sizeof *refused);
-    tcase_add_test(tests, more_than_4_KiB_are_refused);
-    tcase_add_test(tests, the_longest_packet_has_room_as_cbor);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

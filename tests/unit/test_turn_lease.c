@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The tag: from the beacon to the end of the turn, every way out (I5), renewal (D2), disabling
 // (J2), a lost link (J3), waking late (J4) and the link lease (J3).
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
-#include <stdlib.h>
 #include <string.h>
+
+#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
 
 static struct script *s;
 
@@ -49,7 +50,10 @@ static void tagged(void)
 
 // --- A turn ------------------------------------------------------------------------------------
 
-START_TEST(tagged_one_gap_after_its_beacon_until_slack_before_the_cycle_ends)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("A turn");
+
+TEST(tagged_one_gap_after_its_beacon_until_slack_before_the_cycle_ends)
 {
     alone_at(4.7);
     at(s, 10);
@@ -58,17 +62,15 @@ START_TEST(tagged_one_gap_after_its_beacon_until_slack_before_the_cycle_ends)
               "6.250 tag slot=1 until=14.665\n" // 4.75 + 10 - 0.085
               "6.250 slot m: m\n");
 }
-END_TEST
 
-START_TEST(the_tag_ends_by_itself)
+TEST(the_tag_ends_by_itself)
 {
     tagged();
     at(s, 22);
     expect(s, "20.415 untag end\n");
 }
-END_TEST
 
-START_TEST(a_pending_turn_that_is_lost_was_never_reported)
+TEST(a_pending_turn_that_is_lost_was_never_reported)
 {
     alone_at(5);
     hear_ping(s, 1, "a");
@@ -80,18 +82,16 @@ START_TEST(a_pending_turn_that_is_lost_was_never_reported)
               "6.500 ping a\n"
               "6.500 slot a: a\n");
 }
-END_TEST
 
-START_TEST(a_turn_of_a_node_that_is_not_ready_has_no_leader)
+TEST(a_turn_of_a_node_that_is_not_ready_has_no_leader)
 {
     script_value(s, -1);
     alone_at(5);
     at(s, 7);
     expect(s, "6.250 slot -: m\n");
 }
-END_TEST
 
-START_TEST(a_value_that_comes_while_pending_counts_from_the_next_turn)
+TEST(a_value_that_comes_while_pending_counts_from_the_next_turn)
 {
     script_value(s, -1);
     alone_at(5);
@@ -103,10 +103,9 @@ START_TEST(a_value_that_comes_while_pending_counts_from_the_next_turn)
               "14.580 tag slot=2 until=22.995\n"
               "14.580 slot m: m\n");
 }
-END_TEST
 
 // The cycle has become so short meanwhile.
-START_TEST(a_turn_that_is_over_before_it_could_stand_is_no_tag)
+TEST(a_turn_that_is_over_before_it_could_stand_is_no_tag)
 {
     struct params params = params_default;
     params.version = 1;
@@ -117,18 +116,18 @@ START_TEST(a_turn_that_is_over_before_it_could_stand_is_no_tag)
     at(s, 6.25);
     ck_assert(!is_tagged(s));
 }
-END_TEST
 
-START_TEST(a_value_that_goes_while_pending_ends_the_turn_unheard)
+TEST(a_value_that_goes_while_pending_ends_the_turn_unheard)
 {
     alone_at(5);
     set_value(s, -1);
     at(s, 13);
     expect(s, "5.000 > vers\n");
 }
-END_TEST
 
 // --- I5: every way out -------------------------------------------------------------------------
+
+CASE("I5: every way out");
 
 static void let_it_end(void)
 {
@@ -217,7 +216,7 @@ static int count(const char *text, const char *word)
     return found;
 }
 
-START_TEST(i5_each_way_out_of_the_tag_is_reported_once)
+TEST(i5_each_way_out_of_the_tag_is_reported_once, .loops = COUNT(ways_out))
 {
     tagged();
     ways_out[_i].leave();
@@ -225,9 +224,8 @@ START_TEST(i5_each_way_out_of_the_tag_is_reported_once)
     ck_assert_msg(strstr(text, ways_out[_i].end) != NULL, "%s", text);
     ck_assert_int_eq(count(text, "untag ") + count(text, "detag "), 1);
 }
-END_TEST
 
-START_TEST(i5_and_never_again)
+TEST(i5_and_never_again, .loops = COUNT(ways_out))
 {
     tagged();
     ways_out[_i].leave();
@@ -237,9 +235,10 @@ START_TEST(i5_and_never_again)
     at(s, 100);
     expect(s, ways_out[_i].rest);
 }
-END_TEST
 
 // --- Y1: the next turn begins beside the tag ----------------------------------------------------
+
+CASE("Y1: the next turn begins beside the tag");
 
 // m spoke at 10.5. From 18.9575 on nobody follows that is tagged before m's tag ends.
 static const struct {
@@ -260,7 +259,8 @@ static const struct {
     {18.958, 18.958, "b m a", "18.958 untag handover\n"},
 };
 
-START_TEST(y1_the_tag_is_kept_beside_a_turn_that_follows_it_in_time_if_it_was_awake)
+TEST(y1_the_tag_is_kept_beside_a_turn_that_follows_it_in_time_if_it_was_awake,
+     .loops = COUNT(willing))
 {
     tagged();
     at(s, 18.2);
@@ -277,21 +277,21 @@ START_TEST(y1_the_tag_is_kept_beside_a_turn_that_follows_it_in_time_if_it_was_aw
     ck_assert_msg(strstr(text, willing[_i].end) != NULL, "%s", text);
     ck_assert_int_eq(count(text, "untag ") + count(text, "detag "), 1);
 }
-END_TEST
 
 // It follows the turn before, and is better than the renewal.
-START_TEST(y1_who_renews_keeps_no_tag_beside_the_next_turn)
+TEST(y1_who_renews_keeps_no_tag_beside_the_next_turn)
 {
     alone_at(14.51);
     hear_ping(s, 0, "a m");
     expect(s, "14.510   F2: a\n"
               "14.510 detag by a\n");
 }
-END_TEST
 
 // --- D2: renewal -------------------------------------------------------------------------------
 
-START_TEST(d2_a_renewal_extends_the_tag)
+CASE("D2: renewal");
+
+TEST(d2_a_renewal_extends_the_tag)
 {
     alone_at(13);
     at(s, 20);
@@ -299,9 +299,8 @@ START_TEST(d2_a_renewal_extends_the_tag)
               "14.580 renew slot=2 until=22.995\n"
               "14.580 slot m: m\n");
 }
-END_TEST
 
-START_TEST(d2_a_renewal_that_loses_ends_the_tag_at_once)
+TEST(d2_a_renewal_that_loses_ends_the_tag_at_once)
 {
     alone_at(14);
     hear_ping(s, 1, "a m");
@@ -309,9 +308,8 @@ START_TEST(d2_a_renewal_that_loses_ends_the_tag_at_once)
     expect(s, "14.000   F2: a\n"
               "14.000 detag by a\n");
 }
-END_TEST
 
-START_TEST(d2_who_cannot_lead_takes_no_renewal)
+TEST(d2_who_cannot_lead_takes_no_renewal)
 {
     alone_at(14);
     hear_ping(s, -1, "x");
@@ -320,11 +318,10 @@ START_TEST(d2_who_cannot_lead_takes_no_renewal)
               "14.580 renew slot=2 until=22.995\n"
               "14.580 slot m: m\n");
 }
-END_TEST
 
 // x's beacon has crossed the renewal, and is worse: the new turn stands. But x may have heard the
 // beacon of the tag, and so the tag ends.
-START_TEST(d2_a_tag_ends_where_only_the_renewal_is_better)
+TEST(d2_a_tag_ends_where_only_the_renewal_is_better)
 {
     alone_at(13.9);
     hear_vers(s, "x", 5);
@@ -339,9 +336,8 @@ START_TEST(d2_a_tag_ends_where_only_the_renewal_is_better)
               "14.580 tag slot=2 until=22.995\n"
               "14.580 slot m: m\n");
 }
-END_TEST
 
-START_TEST(d2_a_renewal_that_stands_after_the_old_end_is_a_tag_of_its_own)
+TEST(d2_a_renewal_that_stands_after_the_old_end_is_a_tag_of_its_own)
 {
     alone_at(13);
     sleep_until(s, 13.5); // late, and then J4's tenth of a gap
@@ -352,11 +348,12 @@ START_TEST(d2_a_renewal_that_stands_after_the_old_end_is_a_tag_of_its_own)
               "15.150 tag slot=2 until=23.565\n"
               "15.150 slot m: m\n");
 }
-END_TEST
 
 // --- J2: disabled ------------------------------------------------------------------------------
 
-START_TEST(j2_a_disabled_node_follows_and_sends_nothing)
+CASE("J2: disabled");
+
+TEST(j2_a_disabled_node_follows_and_sends_nothing)
 {
     tagged();
     enable(s, false);
@@ -369,9 +366,8 @@ START_TEST(j2_a_disabled_node_follows_and_sends_nothing)
               "20.500 ping b\n"
               "20.500 slot b: b m a\n");
 }
-END_TEST
 
-START_TEST(j2_disabling_drops_answers_but_not_the_turn_that_runs)
+TEST(j2_disabling_drops_answers_but_not_the_turn_that_runs)
 {
     tagged();
     at(s, 21);
@@ -383,22 +379,20 @@ START_TEST(j2_disabling_drops_answers_but_not_the_turn_that_runs)
     expect(s, "22.500 ping b\n"
               "22.500 slot b: b m a\n");
 }
-END_TEST
 
-START_TEST(j2_disabled_while_pending_it_is_never_tagged)
+TEST(j2_disabled_while_pending_it_is_never_tagged)
 {
     alone_at(5);
     enable(s, false);
     at(s, 100);
     expect(s, "5.000 > vers\n");
 }
-END_TEST
 
 static const struct {
     void (*cease)(void);
 } ceasings[] = {{be_disabled}, {lose_its_value}};
 
-START_TEST(j2_who_cannot_lead_any_longer_says_so_once)
+TEST(j2_who_cannot_lead_any_longer_says_so_once, .loops = COUNT(ceasings))
 {
     tagged();
     ceasings[_i].cease();
@@ -409,9 +403,8 @@ START_TEST(j2_who_cannot_lead_any_longer_says_so_once)
     ceasings[1 - _i].cease(); // neither is news then
     expect(s, "");
 }
-END_TEST
 
-START_TEST(j2_who_becomes_ready_says_so_once)
+TEST(j2_who_becomes_ready_says_so_once)
 {
     script_value(s, -1);
     join(s, "ab", hear_ping, 0, "a b m");
@@ -420,9 +413,8 @@ START_TEST(j2_who_becomes_ready_says_so_once)
     expect(s, "2.000 > vers\n");
     ck_assert(sent_ready(s));
 }
-END_TEST
 
-START_TEST(j2_a_value_makes_a_disabled_node_no_readier)
+TEST(j2_a_value_makes_a_disabled_node_no_readier)
 {
     tagged();
     enable(s, false);
@@ -434,9 +426,8 @@ START_TEST(j2_a_value_makes_a_disabled_node_no_readier)
     expect(s, "13.000 > vers\n");
     ck_assert(sent_ready(s));
 }
-END_TEST
 
-START_TEST(j2_enabled_without_a_value_it_says_that_it_cannot_lead)
+TEST(j2_enabled_without_a_value_it_says_that_it_cannot_lead)
 {
     script_value(s, -1);
     tagged();
@@ -446,9 +437,8 @@ START_TEST(j2_enabled_without_a_value_it_says_that_it_cannot_lead)
     expect(s, "13.000 > vers\n");
     ck_assert(!sent_ready(s));
 }
-END_TEST
 
-START_TEST(j2_a_node_that_listens_says_it_too)
+TEST(j2_a_node_that_listens_says_it_too, .loops = COUNT(ceasings))
 {
     at(s, 2);
     link_up(s);
@@ -457,9 +447,8 @@ START_TEST(j2_a_node_that_listens_says_it_too)
     expect(s, "2.000 > vers\n");
     ck_assert(!sent_ready(s));
 }
-END_TEST
 
-START_TEST(j2_enabled_again_it_says_vers_and_takes_its_place_in_the_line)
+TEST(j2_enabled_again_it_says_vers_and_takes_its_place_in_the_line)
 {
     tagged();
     enable(s, false);
@@ -472,19 +461,19 @@ START_TEST(j2_enabled_again_it_says_vers_and_takes_its_place_in_the_line)
     expect(s, "21.000 > vers\n"
               "31.250 > ping m b\n");
 }
-END_TEST
 
-START_TEST(j2_enabling_an_enabled_node_says_nothing)
+TEST(j2_enabling_an_enabled_node_says_nothing)
 {
     tagged();
     enable(s, true);
     expect(s, "");
 }
-END_TEST
 
 // --- J3: the link ------------------------------------------------------------------------------
 
-START_TEST(j3_without_a_link_nothing_is_said_or_heard)
+CASE("J3: the link");
+
+TEST(j3_without_a_link_nothing_is_said_or_heard)
 {
     tagged();
     link_down(s);
@@ -496,9 +485,8 @@ START_TEST(j3_without_a_link_nothing_is_said_or_heard)
     at(s, 100);
     expect(s, "");
 }
-END_TEST
 
-START_TEST(j3_what_was_due_is_not_made_up_for)
+TEST(j3_what_was_due_is_not_made_up_for)
 {
     tagged();
     hear_init(s, "x");
@@ -512,9 +500,10 @@ START_TEST(j3_what_was_due_is_not_made_up_for)
               "30.000   J1\n"
               "31.500 > vers asks\n");
 }
-END_TEST
 
 // --- J4: waking late ---------------------------------------------------------------------------
+
+CASE("J4: waking late");
 
 static const struct {
     double wake;
@@ -526,7 +515,7 @@ static const struct {
     {21.170, "21.170   J4\n21.170 untag suspend\n"}, // more than gap/2
 };
 
-START_TEST(j4_who_wakes_after_the_end_was_suspended)
+TEST(j4_who_wakes_after_the_end_was_suspended, .loops = COUNT(wakes))
 {
     tagged();
     at(s, 20);
@@ -534,9 +523,8 @@ START_TEST(j4_who_wakes_after_the_end_was_suspended)
     timer(s);
     expect(s, wakes[_i].end);
 }
-END_TEST
 
-START_TEST(j4_gives_up_before_it_reads)
+TEST(j4_gives_up_before_it_reads)
 {
     tagged();
     sleep_until(s, 30);
@@ -546,9 +534,8 @@ START_TEST(j4_gives_up_before_it_reads)
               "30.000 untag suspend\n"
               "30.000   F1: b\n");
 }
-END_TEST
 
-START_TEST(j4_a_pending_turn_that_was_slept_through_is_dropped)
+TEST(j4_a_pending_turn_that_was_slept_through_is_dropped)
 {
     alone_at(5);
     sleep_until(s, 7.01);
@@ -556,9 +543,8 @@ START_TEST(j4_a_pending_turn_that_was_slept_through_is_dropped)
     at(s, 13);
     expect(s, "7.010   J4\n");
 }
-END_TEST
 
-START_TEST(j4_a_renewal_that_was_slept_through_is_dropped_with_the_tag)
+TEST(j4_a_renewal_that_was_slept_through_is_dropped_with_the_tag)
 {
     alone_at(13.1);
     sleep_until(s, 15.4);
@@ -567,9 +553,8 @@ START_TEST(j4_a_renewal_that_was_slept_through_is_dropped_with_the_tag)
     expect(s, "15.400   J4\n"
               "15.400 untag suspend\n");
 }
-END_TEST
 
-START_TEST(j4_a_little_late_it_reads_for_a_tenth_of_a_gap_before_it_leads)
+TEST(j4_a_little_late_it_reads_for_a_tenth_of_a_gap_before_it_leads)
 {
     alone_at(5);
     sleep_until(s, 6.34);
@@ -578,9 +563,8 @@ START_TEST(j4_a_little_late_it_reads_for_a_tenth_of_a_gap_before_it_leads)
     expect(s, "6.490 tag slot=1 until=14.665\n"
               "6.490 slot m: m\n");
 }
-END_TEST
 
-START_TEST(j4_what_it_read_in_that_time_counts)
+TEST(j4_what_it_read_in_that_time_counts)
 {
     alone_at(5);
     sleep_until(s, 6.34);
@@ -592,9 +576,10 @@ START_TEST(j4_what_it_read_in_that_time_counts)
               "6.490 > hist m\n"
               "6.490 > vers\n");
 }
-END_TEST
 
 // --- J3: the lease -----------------------------------------------------------------------------
+
+CASE("J3: the lease");
 
 static void leased(int seconds)
 {
@@ -603,15 +588,14 @@ static void leased(int seconds)
     proof(s, 4.75);
 }
 
-START_TEST(j3_without_a_lease_no_proof_is_needed)
+TEST(j3_without_a_lease_no_proof_is_needed)
 {
     alone_at(7);
     at(s, 14);
     expect(s, "13.080 > ping m\n");
 }
-END_TEST
 
-START_TEST(j3_the_tag_ends_with_its_proof)
+TEST(j3_the_tag_ends_with_its_proof)
 {
     leased(8);
     at(s, 13);
@@ -620,7 +604,6 @@ START_TEST(j3_the_tag_ends_with_its_proof)
               "10.750 prove\n"
               "12.750 untag lease\n"); // 4.75 + 8
 }
-END_TEST
 
 static const struct {
     int lease;
@@ -632,17 +615,16 @@ static const struct {
     {9, "11.500 prove\n"},                    // a quarter of the lease
 };
 
-START_TEST(j3_a_proof_is_asked_for_in_time)
+TEST(j3_a_proof_is_asked_for_in_time, .loops = COUNT(renewals))
 {
     leased(renewals[_i].lease);
     at(s, 14);
     const char *text = transcript(s);
     ck_assert_msg(strstr(text, renewals[_i].proves) != NULL, "%s", text);
 }
-END_TEST
 
 // The tag ends at 14.665, the lease counts from 4.75.
-START_TEST(j3_none_is_asked_for_when_the_lease_outlives_the_tag)
+TEST(j3_none_is_asked_for_when_the_lease_outlives_the_tag, .first = -1, .loops = 2)
 {
     script_config(s)->lease_ns = INT64_C(9915000000) + _i;
     alone_at(4.8);
@@ -650,9 +632,8 @@ START_TEST(j3_none_is_asked_for_when_the_lease_outlives_the_tag)
     at(s, 13);
     ck_assert_int_eq(strstr(transcript(s), "prove") == NULL, _i == 0);
 }
-END_TEST
 
-START_TEST(j3_a_short_lease_is_renewed_after_half_of_it)
+TEST(j3_a_short_lease_is_renewed_after_half_of_it)
 {
     leased(2);
     at(s, 6.3);
@@ -661,9 +642,8 @@ START_TEST(j3_a_short_lease_is_renewed_after_half_of_it)
     at(s, 7.6);
     expect(s, "7.200 prove\n");
 }
-END_TEST
 
-START_TEST(j3_a_proof_counts_from_when_it_was_sent)
+TEST(j3_a_proof_counts_from_when_it_was_sent)
 {
     leased(8);
     at(s, 10.8);
@@ -678,9 +658,8 @@ START_TEST(j3_a_proof_counts_from_when_it_was_sent)
               "19.100 prove\n"
               "21.100 untag lease\n");
 }
-END_TEST
 
-START_TEST(j3_none_is_asked_for_without_the_tag)
+TEST(j3_none_is_asked_for_without_the_tag)
 {
     leased(8);
     at(s, 6.3);
@@ -689,9 +668,8 @@ START_TEST(j3_none_is_asked_for_without_the_tag)
     at(s, 20);
     expect(s, "");
 }
-END_TEST
 
-START_TEST(j3_a_node_whose_link_is_not_proven_is_not_tagged)
+TEST(j3_a_node_whose_link_is_not_proven_is_not_tagged)
 {
     leased(8);
     at(s, 13);
@@ -701,7 +679,6 @@ START_TEST(j3_a_node_whose_link_is_not_proven_is_not_tagged)
               "14.580   J3\n"
               "14.580 slot -: m\n");
 }
-END_TEST
 
 // Its beacon was sent at 4.75.
 static const struct {
@@ -713,7 +690,7 @@ static const struct {
     {5.5, "6.250 tag slot=1 until=14.665\n6.250 slot m: m\n"},
 };
 
-START_TEST(j3_a_turn_stands_only_if_its_beacon_was_confirmed)
+TEST(j3_a_turn_stands_only_if_its_beacon_was_confirmed, .loops = sizeof beacons / sizeof *beacons)
 {
     script_config(s)->lease_ns = 8 * NS_PER_S;
     alone_at(6);
@@ -721,10 +698,9 @@ START_TEST(j3_a_turn_stands_only_if_its_beacon_was_confirmed)
     at(s, 7);
     expect(s, beacons[_i].stands);
 }
-END_TEST
 
 // A broker may want a shorter keepalive than the node does.
-START_TEST(j3_the_other_end_may_shorten_the_lease)
+TEST(j3_the_other_end_may_shorten_the_lease)
 {
     leased(60);
     link_down(s);
@@ -739,9 +715,8 @@ START_TEST(j3_the_other_end_may_shorten_the_lease)
               "12.500 prove\n"
               "13.000 untag lease\n"); // 9 + 4
 }
-END_TEST
 
-START_TEST(j3_who_wakes_late_with_an_old_proof_was_suspended)
+TEST(j3_who_wakes_late_with_an_old_proof_was_suspended)
 {
     leased(8);
     at(s, 7);
@@ -751,9 +726,10 @@ START_TEST(j3_who_wakes_late_with_an_old_proof_was_suspended)
     expect(s, "12.800   J4\n"
               "12.800 untag suspend\n");
 }
-END_TEST
 
 // --- J6: a slow link ----------------------------------------------------------------------------
+
+CASE("J6: a slow link");
 
 // The link is up at 1. What was said at 2.5 is not proven.
 static void unproven_at(double now)
@@ -764,7 +740,7 @@ static void unproven_at(double now)
     at(s, now);
 }
 
-START_TEST(j6_a_node_that_would_come_too_late_is_silent)
+TEST(j6_a_node_that_would_come_too_late_is_silent)
 {
     unproven_at(9);
     expect(s, "1.000 setup 0 by m\n"
@@ -775,9 +751,8 @@ START_TEST(j6_a_node_that_would_come_too_late_is_silent)
               "5.500 prove\n"
               "8.500 prove\n");
 }
-END_TEST
 
-START_TEST(j6_it_speaks_when_a_proof_has_come_in_time)
+TEST(j6_it_speaks_when_a_proof_has_come_in_time)
 {
     const double half = 0.5;
     unproven_at(9);
@@ -791,9 +766,8 @@ START_TEST(j6_it_speaks_when_a_proof_has_come_in_time)
     expect(s, "10.250   J1\n" // half a gap later
               "10.250 > ping m\n");
 }
-END_TEST
 
-START_TEST(j6_what_can_wait_waits_until_all_is_proven)
+TEST(j6_what_can_wait_waits_until_all_is_proven)
 {
     unproven_at(2.6);
     hear_init(s, "a");
@@ -802,132 +776,4 @@ START_TEST(j6_what_can_wait_waits_until_all_is_proven)
     expect(s, "");
     proof(s, 2.5);
     expect(s, "4.000 > vers\n");
-}
-END_TEST
-
-// --- The suite ----------------------------------------------------------------------------------
-
-#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-static void add_a_turn(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "A turn");
-    tcase_add_test(tcase, tagged_one_gap_after_its_beacon_until_slack_before_the_cycle_ends);
-    tcase_add_test(tcase, the_tag_ends_by_itself);
-    tcase_add_test(tcase, a_pending_turn_that_is_lost_was_never_reported);
-    tcase_add_test(tcase, a_turn_of_a_node_that_is_not_ready_has_no_leader);
-    tcase_add_test(tcase, a_value_that_comes_while_pending_counts_from_the_next_turn);
-    tcase_add_test(tcase, a_turn_that_is_over_before_it_could_stand_is_no_tag);
-    tcase_add_test(tcase, a_value_that_goes_while_pending_ends_the_turn_unheard);
-}
-
-static void add_i5_every_way_out(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "I5: every way out");
-    tcase_add_loop_test(tcase, i5_each_way_out_of_the_tag_is_reported_once, 0, COUNT(ways_out));
-    tcase_add_loop_test(tcase, i5_and_never_again, 0, COUNT(ways_out));
-}
-
-static void add_y1_the_next_turn(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "Y1: the next turn begins beside the tag");
-    tcase_add_loop_test(tcase,
-                        y1_the_tag_is_kept_beside_a_turn_that_follows_it_in_time_if_it_was_awake, 0,
-                        COUNT(willing));
-    tcase_add_test(tcase, y1_who_renews_keeps_no_tag_beside_the_next_turn);
-}
-
-static void add_d3_renewal(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "D2: renewal");
-    tcase_add_test(tcase, d2_a_renewal_extends_the_tag);
-    tcase_add_test(tcase, d2_a_renewal_that_loses_ends_the_tag_at_once);
-    tcase_add_test(tcase, d2_who_cannot_lead_takes_no_renewal);
-    tcase_add_test(tcase, d2_a_tag_ends_where_only_the_renewal_is_better);
-    tcase_add_test(tcase, d2_a_renewal_that_stands_after_the_old_end_is_a_tag_of_its_own);
-}
-
-static void add_j2_disabled(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J2: disabled");
-    tcase_add_test(tcase, j2_a_disabled_node_follows_and_sends_nothing);
-    tcase_add_test(tcase, j2_disabling_drops_answers_but_not_the_turn_that_runs);
-    tcase_add_test(tcase, j2_disabled_while_pending_it_is_never_tagged);
-    tcase_add_test(tcase, j2_enabled_again_it_says_vers_and_takes_its_place_in_the_line);
-    tcase_add_test(tcase, j2_enabling_an_enabled_node_says_nothing);
-    tcase_add_loop_test(tcase, j2_who_cannot_lead_any_longer_says_so_once, 0, COUNT(ceasings));
-    tcase_add_test(tcase, j2_who_becomes_ready_says_so_once);
-    tcase_add_test(tcase, j2_a_value_makes_a_disabled_node_no_readier);
-    tcase_add_test(tcase, j2_enabled_without_a_value_it_says_that_it_cannot_lead);
-    tcase_add_loop_test(tcase, j2_a_node_that_listens_says_it_too, 0, COUNT(ceasings));
-}
-
-static void add_j3_the_link(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J3: the link");
-    tcase_add_test(tcase, j3_without_a_link_nothing_is_said_or_heard);
-    tcase_add_test(tcase, j3_what_was_due_is_not_made_up_for);
-}
-
-static void add_j4_waking_late(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J4: waking late");
-    tcase_add_loop_test(tcase, j4_who_wakes_after_the_end_was_suspended, 0, COUNT(wakes));
-    tcase_add_test(tcase, j4_gives_up_before_it_reads);
-    tcase_add_test(tcase, j4_a_pending_turn_that_was_slept_through_is_dropped);
-    tcase_add_test(tcase, j4_a_renewal_that_was_slept_through_is_dropped_with_the_tag);
-    tcase_add_test(tcase, j4_a_little_late_it_reads_for_a_tenth_of_a_gap_before_it_leads);
-    tcase_add_test(tcase, j4_what_it_read_in_that_time_counts);
-}
-
-static void add_j6_a_slow_link(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J6: a slow link");
-    tcase_add_test(tcase, j6_a_node_that_would_come_too_late_is_silent);
-    tcase_add_test(tcase, j6_it_speaks_when_a_proof_has_come_in_time);
-    tcase_add_test(tcase, j6_what_can_wait_waits_until_all_is_proven);
-}
-
-static void add_l1_the_lease(Suite *suite)
-{
-    TCase *tcase = add_case(suite, "J3: the lease");
-    tcase_add_test(tcase, j3_without_a_lease_no_proof_is_needed);
-    tcase_add_test(tcase, j3_the_tag_ends_with_its_proof);
-    tcase_add_loop_test(tcase, j3_a_proof_is_asked_for_in_time, 0, COUNT(renewals));
-    tcase_add_loop_test(tcase, j3_none_is_asked_for_when_the_lease_outlives_the_tag, -1, 1);
-    tcase_add_test(tcase, j3_a_short_lease_is_renewed_after_half_of_it);
-    tcase_add_test(tcase, j3_a_proof_counts_from_when_it_was_sent);
-    tcase_add_test(tcase, j3_none_is_asked_for_without_the_tag);
-    tcase_add_test(tcase, j3_a_node_whose_link_is_not_proven_is_not_tagged);
-    tcase_add_loop_test(tcase, j3_a_turn_stands_only_if_its_beacon_was_confirmed, 0,
-                        sizeof beacons / sizeof *beacons);
-    tcase_add_test(tcase, j3_the_other_end_may_shorten_the_lease);
-    tcase_add_test(tcase, j3_who_wakes_late_with_an_old_proof_was_suspended);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("hold");
-    add_a_turn(suite);
-    add_i5_every_way_out(suite);
-    add_y1_the_next_turn(suite);
-    add_d3_renewal(suite);
-    add_j2_disabled(suite);
-    add_j3_the_link(suite);
-    add_j4_waking_late(suite);
-    add_l1_the_lease(suite);
-    add_j6_a_slow_link(suite);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,11 +2,11 @@
 // Tests which control groups are killed at the end of a lease. This file stands in for systemctl,
 // the bus and the kernel.
 #include "ctl/run/subprocess.h"
+#include "harness/test.h"
 #include "service/host/unit/unit_bus.h"
 #include "service/host/unit/unit_cgroup.h"
 #include "service/host/unit/unit_set.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -63,51 +63,33 @@ static void begin_stop(void)
     poll_with(FIRST_RUN "ActiveState=deactivating");
 }
 
-START_TEST(stop_commands_are_spared_after_an_interrupted_poll)
+FIXTURE(.set_up = begin_stop);
+CASE("unit_set");
+
+TEST(stop_commands_are_spared_after_an_interrupted_poll)
 {
     poll_with(NULL);
     ck_assert(is_killed());
     ck_assert(!is_killed());
 }
-END_TEST
 
-START_TEST(stop_commands_are_spared_after_another_poll)
+TEST(stop_commands_are_spared_after_another_poll)
 {
     ck_assert(is_killed());
     poll_with(FIRST_RUN "ActiveState=deactivating");
     ck_assert(!is_killed());
 }
-END_TEST
 
-START_TEST(later_run_is_killed_again)
+TEST(later_run_is_killed_again)
 {
     ck_assert(is_killed());
     poll_with(SECOND_RUN "ActiveState=deactivating");
     ck_assert(is_killed());
 }
-END_TEST
 
-START_TEST(active_unit_is_killed_each_time)
+TEST(active_unit_is_killed_each_time)
 {
     poll_with(SECOND_RUN "ActiveState=active");
     ck_assert(is_killed());
     ck_assert(is_killed());
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("unit_set");
-    TCase *tests = tcase_create("unit_set");
-    tcase_add_checked_fixture(tests, begin_stop, NULL);
-    tcase_add_test(tests, stop_commands_are_spared_after_an_interrupted_poll);
-    tcase_add_test(tests, stop_commands_are_spared_after_another_poll);
-    tcase_add_test(tests, later_run_is_killed_again);
-    tcase_add_test(tests, active_unit_is_killed_each_time);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Tests what the properties of a systemd unit mean for the role.
+#include "harness/test.h"
 #include "service/host/unit/unit_state.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -41,7 +41,10 @@ static enum resource_status judge(const char *properties)
     return status;
 }
 
-START_TEST(declared_unit_must_run)
+FIXTURE(.set_up = set_up);
+CASE("unit_state");
+
+TEST(declared_unit_must_run)
 {
     duty.is_declared = true;
     ck_assert_int_eq(judge("ActiveState=inactive Job=7"), RESOURCE_CHANGING);
@@ -51,9 +54,8 @@ START_TEST(declared_unit_must_run)
     ck_assert_int_eq(judge("ActiveState=inactive TriggeredBy=a.socket " STOPPED_BY_HAND),
                      RESOURCE_STOPPED);
 }
-END_TEST
 
-START_TEST(declared_oneshot_unit_may_finish)
+TEST(declared_oneshot_unit_may_finish)
 {
     duty.is_declared = true;
     ck_assert_int_eq(judge("ActiveState=inactive Type=oneshot"), RESOURCE_STOPPED);
@@ -61,18 +63,16 @@ START_TEST(declared_oneshot_unit_may_finish)
                      RESOURCE_RUNNING);
     ck_assert_int_eq(judge("ActiveState=inactive Type=oneshot " STOPPED_BY_HAND), RESOURCE_STOPPED);
 }
-END_TEST
 
-START_TEST(tied_unit_that_exits_cleanly_has_ended)
+TEST(tied_unit_that_exits_cleanly_has_ended)
 {
     ck_assert_int_eq(judge("ActiveState=inactive " EXITED), RESOURCE_STOPPED);
     ck_assert_int_eq(judge("ActiveState=inactive TriggeredBy=a.timer " EXITED), RESOURCE_RUNNING);
     ck_assert_int_eq(judge("ActiveState=failed Type=oneshot " EXITED), RESOURCE_RUNNING);
     ck_assert_int_eq(reports, 0);
 }
-END_TEST
 
-START_TEST(tied_unit_stopped_by_hand_is_reported_once)
+TEST(tied_unit_stopped_by_hand_is_reported_once)
 {
     ck_assert_int_eq(judge("ActiveState=inactive " STOPPED_BY_HAND), RESOURCE_RUNNING);
     ck_assert_int_eq(judge("ActiveState=inactive " STOPPED_BY_HAND), RESOURCE_RUNNING);
@@ -81,9 +81,8 @@ START_TEST(tied_unit_stopped_by_hand_is_reported_once)
                      RESOURCE_RUNNING);
     ck_assert_int_eq(judge("ActiveState=inactive " EXITED), RESOURCE_STOPPED);
 }
-END_TEST
 
-START_TEST(tied_unit_must_start_if_it_is_wanted)
+TEST(tied_unit_must_start_if_it_is_wanted)
 {
     ck_assert_int_eq(judge("ActiveState=inactive"), RESOURCE_STOPPED);
     ck_assert_int_eq(
@@ -92,18 +91,16 @@ START_TEST(tied_unit_must_start_if_it_is_wanted)
     duty.is_wanted = false;
     ck_assert_int_eq(judge("ActiveState=inactive"), RESOURCE_RUNNING);
 }
-END_TEST
 
-START_TEST(standby_leaves_a_oneshot_job_alone)
+TEST(standby_leaves_a_oneshot_job_alone)
 {
     ck_assert(unit_state_is_stray(parse("ActiveState=activating Type=notify")));
     ck_assert(unit_state_is_stray(parse("ActiveState=active Type=oneshot")));
     ck_assert(!unit_state_is_stray(parse("ActiveState=activating Type=oneshot")));
     ck_assert(!unit_state_is_stray(parse("ActiveState=failed")));
 }
-END_TEST
 
-START_TEST(restart_after_a_kill_is_another_run)
+TEST(restart_after_a_kill_is_another_run)
 {
     struct unit_state state = {0};
     ck_assert(!unit_state_is_same_run(&state, 0));
@@ -114,25 +111,4 @@ START_TEST(restart_after_a_kill_is_another_run)
     ck_assert(!unit_state_is_same_run(&state, 110));
     unit_state_read(&state, "ActiveEnterTimestampMonotonic", "210");
     ck_assert(!unit_state_is_same_run(&state, 110));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("unit_state");
-    TCase *tests = tcase_create("unit_state");
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_add_test(tests, declared_unit_must_run);
-    tcase_add_test(tests, declared_oneshot_unit_may_finish);
-    tcase_add_test(tests, tied_unit_that_exits_cleanly_has_ended);
-    tcase_add_test(tests, tied_unit_stopped_by_hand_is_reported_once);
-    tcase_add_test(tests, tied_unit_must_start_if_it_is_wanted);
-    tcase_add_test(tests, standby_leaves_a_oneshot_job_alone);
-    tcase_add_test(tests, restart_after_a_kill_is_another_run);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

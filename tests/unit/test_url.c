@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // URLs: what is read, what is refused in which words, and that no password is ever shown.
-#include <check.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "harness/test.h"
 #include "lib/config/link_url.h"
+
+CASE("url");
 
 static const struct {
     const char *text;
@@ -63,7 +64,7 @@ static const struct {
      "udp://[ff02::7]:7/?iface=eth%300&ttl="},
 };
 
-START_TEST(a_url_is_read_and_printed_without_its_password)
+TEST(a_url_is_read_and_printed_without_its_password, .loops = sizeof good / sizeof *good)
 {
     struct url url;
     char why[512] = "";
@@ -80,7 +81,6 @@ START_TEST(a_url_is_read_and_printed_without_its_password)
     }
     ck_assert_str_eq(url.text, good[_i].printed);
 }
-END_TEST
 
 static const struct {
     const char *text, *problem;
@@ -130,7 +130,7 @@ static const struct {
     {"mqtt://ho%zzst", "malformed"},
 };
 
-START_TEST(a_bad_url_is_refused_in_words_and_no_password_is_shown)
+TEST(a_bad_url_is_refused_in_words_and_no_password_is_shown, .loops = sizeof bad / sizeof *bad)
 {
     struct url url;
     char why[512] = "";
@@ -139,10 +139,9 @@ START_TEST(a_bad_url_is_refused_in_words_and_no_password_is_shown)
     ck_assert_msg(strstr(why, "allowed: local:") != NULL, "%s", why);
     ck_assert_msg(strstr(why, "secret") == NULL, "%s", why);
 }
-END_TEST
 
 // Each part has room for its size less one.
-START_TEST(a_part_that_is_too_long_is_refused)
+TEST(a_part_that_is_too_long_is_refused, .loops = 5)
 {
     static const char *const frames[] = {"local:", "mqtt://", "mqtt://%@h", "mqtt://u:%@h",
                                          "udp://h?key=%"};
@@ -160,9 +159,8 @@ START_TEST(a_part_that_is_too_long_is_refused)
         ck_assert(excess == 0 || strstr(why, "too long") != NULL);
     }
 }
-END_TEST
 
-START_TEST(peers_may_be_repeated_up_to_their_limit)
+TEST(peers_may_be_repeated_up_to_their_limit)
 {
     struct url url;
     char text[512] = "udp://0.0.0.0?a=1", why[512];
@@ -172,23 +170,4 @@ START_TEST(peers_may_be_repeated_up_to_their_limit)
         ck_assert_int_eq(url_parse(text, &url, why, sizeof why), fits ? 0 : -1);
         ck_assert(fits ? url_peer_count(&url) == count : strstr(why, "32 peers") != NULL);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("url");
-    TCase *tests = tcase_create("url");
-    tcase_add_loop_test(tests, a_url_is_read_and_printed_without_its_password, 0,
-                        sizeof good / sizeof *good);
-    tcase_add_loop_test(tests, a_bad_url_is_refused_in_words_and_no_password_is_shown, 0,
-                        sizeof bad / sizeof *bad);
-    tcase_add_loop_test(tests, a_part_that_is_too_long_is_refused, 0, 5);
-    tcase_add_test(tests, peers_may_be_repeated_up_to_their_limit);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
