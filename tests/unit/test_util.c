@@ -4,11 +4,11 @@
 #include "base/util/hash.h"
 #include "base/util/hex.h"
 #include "base/util/utf8.h"
+#include "harness/test.h"
 
-#include <check.h>
-#include <stdlib.h>
+CASE("util");
 
-START_TEST(integers_are_stored_most_significant_byte_first)
+TEST(integers_are_stored_most_significant_byte_first)
 {
     uint8_t bytes[8] = {0};
     be_store(bytes, 0xaa010203, 3);
@@ -18,18 +18,16 @@ START_TEST(integers_are_stored_most_significant_byte_first)
     be_store(bytes, UINT64_MAX - 1, 8);
     ck_assert_uint_eq(be_load(bytes, 8), UINT64_MAX - 1);
 }
-END_TEST
 
-START_TEST(hashes_match_the_published_values)
+TEST(hashes_match_the_published_values)
 {
     ck_assert_uint_eq(fnv1a_text("foobar"), UINT64_C(0x85944171f73967e8));
     ck_assert_uint_eq(fnv1a(fnv1a_text("foo"), "bar", 3), fnv1a_text("foobar"));
     ck_assert_uint_eq(fnv1a32_text("foobar"), 0xbf9cf968);
     ck_assert_uint_eq(splitmix_mix(SPLITMIX_GAMMA), UINT64_C(0xe220a8397b1dcdaf));
 }
-END_TEST
 
-START_TEST(validation_follows_rfc_3629)
+TEST(validation_follows_rfc_3629)
 {
     static const struct {
         const char *text;
@@ -56,18 +54,16 @@ START_TEST(validation_follows_rfc_3629)
         ck_assert_uint_eq(utf8_char_len((const uint8_t *)text, strlen(text)), cases[i].len);
     }
 }
-END_TEST
 
-START_TEST(decoding_stops_at_the_end_of_the_string)
+TEST(decoding_stops_at_the_end_of_the_string)
 {
     uint32_t code;
     ck_assert_uint_eq(utf8_decode("\xe2\x82\xac", &code), 3);
     ck_assert_uint_eq(code, 0x20ac);
     ck_assert_uint_eq(utf8_decode("\xf0\x90", &code), 0);
 }
-END_TEST
 
-START_TEST(hex_is_read_in_either_case_and_written_in_lowercase)
+TEST(hex_is_read_in_either_case_and_written_in_lowercase)
 {
     uint8_t bytes[3];
     char text[7];
@@ -78,22 +74,4 @@ START_TEST(hex_is_read_in_either_case_and_written_in_lowercase)
     ck_assert_uint_eq(hex_decode("0", bytes, sizeof bytes), SIZE_MAX);
     ck_assert_uint_eq(hex_decode("0g", bytes, sizeof bytes), SIZE_MAX);
     ck_assert_uint_eq(hex_decode("00000000", bytes, sizeof bytes), SIZE_MAX);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("util");
-    TCase *tests = tcase_create("util");
-    tcase_add_test(tests, integers_are_stored_most_significant_byte_first);
-    tcase_add_test(tests, hashes_match_the_published_values);
-    tcase_add_test(tests, validation_follows_rfc_3629);
-    tcase_add_test(tests, decoding_stops_at_the_end_of_the_string);
-    tcase_add_test(tests, hex_is_read_in_either_case_and_written_in_lowercase);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Values: the total order of P1, over all kinds and all encodings.
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/base/value.h"
+#include "harness/test.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
@@ -114,8 +114,10 @@ static void compare_lines(int line, const struct bytes *a, int other)
     }
 }
 
+CASE("value");
+
 // Every pair in both directions: so it is total, transitive and the same from either side.
-START_TEST(p1_values_are_in_one_order_whatever_their_encoding)
+TEST(p1_values_are_in_one_order_whatever_their_encoding, .loops = COUNT(ordered))
 {
     for (int i = 0; i < ENCODINGS_MAX && ordered[_i][i] != NULL; i++) {
         struct bytes a = from_hex(ordered[_i][i]);
@@ -124,19 +126,17 @@ START_TEST(p1_values_are_in_one_order_whatever_their_encoding)
         }
     }
 }
-END_TEST
 
 // The first line of the order is null, no other is.
-START_TEST(null_alone_is_not_ready)
+TEST(null_alone_is_not_ready, .loops = COUNT(ordered))
 {
     for (int i = 0; i < ENCODINGS_MAX && ordered[_i][i] != NULL; i++) {
         struct bytes value = from_hex(ordered[_i][i]);
         ck_assert_int_eq(value_is_null((struct value){value.at, value.len}), _i == 0);
     }
 }
-END_TEST
 
-START_TEST(no_value_at_all_is_null)
+TEST(no_value_at_all_is_null)
 {
     const struct value one = {(const uint8_t *)"\x01", 1};
     ck_assert(value_is_null(VALUE_NULL));
@@ -144,16 +144,14 @@ START_TEST(no_value_at_all_is_null)
     ck_assert_int_lt(value_compare(VALUE_NULL, one), 0);
     ck_assert_int_gt(value_compare(one, VALUE_NULL), 0);
 }
-END_TEST
 
-START_TEST(a_value_may_have_256_bytes)
+TEST(a_value_may_have_256_bytes)
 {
     struct bytes a = {VALUE_MAX_BYTES, {0x58, VALUE_MAX_BYTES - 2}}, b = a;
     b.at[VALUE_MAX_BYTES - 1] = 1;
     ck_assert_int_eq(compare_bytes(&a, &a), 0);
     ck_assert_int_lt(compare_bytes(&a, &b), 0);
 }
-END_TEST
 
 // Encodings that no codec lets through: cut off, of a length that is not there, reserved, a tag, a
 // map.
@@ -195,16 +193,15 @@ static void compare_alone(const struct bytes *a, const struct bytes *b)
     free(block);
 }
 
-START_TEST(what_cannot_be_read_is_null)
+TEST(what_cannot_be_read_is_null, .loops = COUNT(unreadable))
 {
     struct bytes value = from_hex(unreadable[_i]), null = from_hex("f6");
     compare_alone(&value, &null);
     ck_assert_int_eq(compare_bytes(&value, &null), 0);
     ck_assert(value_is_null((struct value){value.at, value.len}));
 }
-END_TEST
 
-START_TEST(what_is_broken_inside_has_its_place_too)
+TEST(what_is_broken_inside_has_its_place_too, .loops = COUNT(broken))
 {
     struct bytes value = from_hex(broken[_i]), text = from_hex("60");
     ck_assert_int_gt(compare_bytes(&value, &text), 0); // it is an array all the same
@@ -212,24 +209,4 @@ START_TEST(what_is_broken_inside_has_its_place_too)
         struct bytes other = from_hex(ordered[i][0]);
         compare_alone(&value, &other);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("value");
-    TCase *tests = tcase_create("value");
-    tcase_add_loop_test(tests, p1_values_are_in_one_order_whatever_their_encoding, 0,
-                        COUNT(ordered));
-    tcase_add_loop_test(tests, null_alone_is_not_ready, 0, COUNT(ordered));
-    tcase_add_test(tests, no_value_at_all_is_null);
-    tcase_add_test(tests, a_value_may_have_256_bytes);
-    tcase_add_loop_test(tests, what_cannot_be_read_is_null, 0, COUNT(unreadable));
-    tcase_add_loop_test(tests, what_is_broken_inside_has_its_place_too, 0, COUNT(broken));
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: MIT
 // The verdict: which facts give which cause, and when a cause counts.
-#include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/util/recurrence.h"
 #include "base/util/utf8.h"
+#include "harness/test.h"
 #include "service/rules/service_state.h"
 #include "service/rules/service_verdict.h"
 
 // --- Rules ---------------------------------------------------------------------------------------
+
+CASE("verdict");
 
 #define RUNNER .runners = 1, .wants_service = true
 #define NO_RUNNER .condition.lacks = 1, .wants_service = true
@@ -280,7 +281,7 @@ static const struct row {
      {{.name = "a"}, {.name = "b"}}},
 };
 
-START_TEST(facts_give_causes)
+TEST(facts_give_causes, .loops = sizeof rows / sizeof *rows)
 {
     struct row row = rows[_i];
     struct causes causes;
@@ -305,9 +306,8 @@ START_TEST(facts_give_causes)
     ck_assert_str_eq(codes, row.codes);
     ck_assert_msg(strstr(last, row.sentence) != NULL, "%s", last);
 }
-END_TEST
 
-START_TEST(members_are_judged_without_the_service)
+TEST(members_are_judged_without_the_service)
 {
     struct verdict_member members[] = {
         {.name = "a"}, {.name = "b", .is_unready = true}, {.name = "c", .presence = HOST_SILENT}};
@@ -322,7 +322,6 @@ START_TEST(members_are_judged_without_the_service)
     members[1].is_unready = false;
     ck_assert_int_eq(verdict_count_standbys(&facts), 1);
 }
-END_TEST
 
 // The standby "b" is this node.
 static const struct {
@@ -346,7 +345,7 @@ static const struct {
     {"b (it is silent)", "prefix and transport", {.presence = HOST_SILENT}},
 };
 
-START_TEST(remedy_fits_the_standby)
+TEST(remedy_fits_the_standby, .loops = sizeof standbys / sizeof *standbys)
 {
     struct host_record hosts[] = {standbys[_i].standby, {.name = "a", RUNNER}};
     struct verdict_member members[2];
@@ -362,9 +361,8 @@ START_TEST(remedy_fits_the_standby)
         strstr(verdict_sentence(&verdict, CAUSE_NO_STANDBY), standbys[_i].sentence));
     ck_assert_ptr_nonnull(strstr(verdict_remedy(&verdict, CAUSE_NO_STANDBY), standbys[_i].remedy));
 }
-END_TEST
 
-START_TEST(stopped_service_is_not_blamed_on_its_first_resource)
+TEST(stopped_service_is_not_blamed_on_its_first_resource)
 {
     struct service_state state = {0};
     json_t *report = json_pack("[{ssssss}{ssssss}]", "kind", "vip", "name", "addresses", "state",
@@ -374,9 +372,8 @@ START_TEST(stopped_service_is_not_blamed_on_its_first_resource)
     service_state_free(&state);
     json_decref(report);
 }
-END_TEST
 
-START_TEST(decoder_knows_the_released_sentences)
+TEST(decoder_knows_the_released_sentences)
 {
     json_t *json = json_pack("{ssss}", "cause", "it is configured not to lead", "pending",
                              "the start waits 9 s for any previous leader's watchdog");
@@ -386,9 +383,8 @@ START_TEST(decoder_knows_the_released_sentences)
     ck_assert_int_eq(condition_read(json).obstacle_kind, OBSTACLE_UNHEALTHY);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(each_cause_has_a_code_and_a_remedy_and_failures_come_first)
+TEST(each_cause_has_a_code_and_a_remedy_and_failures_come_first)
 {
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
         const struct cause_kind *kind = cause_kind(cause);
@@ -396,9 +392,8 @@ START_TEST(each_cause_has_a_code_and_a_remedy_and_failures_come_first)
         ck_assert(cause == 0 || kind->level <= cause_kind(cause - 1)->level);
     }
 }
-END_TEST
 
-START_TEST(sentences_are_valid_text_of_limited_length)
+TEST(sentences_are_valid_text_of_limited_length, .loops = 4)
 {
     char sentence[SENTENCE_BYTES] = "";
     sentence_add(sentence, "; ", "%s", "a\n\033[2J\xc2\x9b\xff\xe2\x82 \xe2\x82\xac");
@@ -415,7 +410,6 @@ START_TEST(sentences_are_valid_text_of_limited_length)
         ck_assert_uint_gt(step, 0);
     }
 }
-END_TEST
 
 // --- Time ----------------------------------------------------------------------------------------
 
@@ -441,7 +435,7 @@ static const struct {
     {".l     llll", "oo     ooof", 1, 0}, // the process was stalled
 };
 
-START_TEST(causes_count_after_a_delay)
+TEST(causes_count_after_a_delay, .loops = sizeof series / sizeof *series)
 {
     struct verdict verdict = {0};
     char levels[32] = "";
@@ -476,9 +470,8 @@ START_TEST(causes_count_after_a_delay)
     ck_assert_str_eq(levels, series[_i].levels);
     ck_assert(begins == series[_i].begins && ends == series[_i].ends);
 }
-END_TEST
 
-START_TEST(a_transition_shows_its_time_but_is_published_once)
+TEST(a_transition_shows_its_time_but_is_published_once)
 {
     struct verdict verdict = {0};
     struct causes causes = {.is_in_transition = true};
@@ -491,9 +484,8 @@ START_TEST(a_transition_shows_its_time_but_is_published_once)
     ck_assert_str_eq(verdict_sentence(&verdict, CAUSE_SERVICE_DOWN), "text (20 s so far)");
     ck_assert_int_eq(publications, 1);
 }
-END_TEST
 
-START_TEST(a_burst_of_rejected_messages_is_no_recurrence)
+TEST(a_burst_of_rejected_messages_is_no_recurrence)
 {
     const int64_t pause_ns = 10 * NS_PER_S;
     struct recurrence recurrence = {0};
@@ -507,9 +499,8 @@ START_TEST(a_burst_of_rejected_messages_is_no_recurrence)
     recurrence_note(&recurrence, 16 * NS_PER_S, pause_ns);
     ck_assert(!recurrence_persists(&recurrence, 16 * NS_PER_S, pause_ns));
 }
-END_TEST
 
-START_TEST(summary_promises_no_takeover_while_a_vote_is_missing)
+TEST(summary_promises_no_takeover_while_a_vote_is_missing)
 {
     struct host_record hosts[] = {{.name = "a", RUNNER}, {.name = "b", RUNNER}};
     struct verdict_member members[2];
@@ -523,28 +514,4 @@ START_TEST(summary_promises_no_takeover_while_a_vote_is_missing)
     service_verdict_summarize(&service, summary);
     ck_assert_str_eq(summary,
                      "the service runs on a; the voters lack full redundancy at the moment");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("verdict");
-    TCase *tests = tcase_create("verdict");
-    tcase_add_loop_test(tests, facts_give_causes, 0, sizeof rows / sizeof *rows);
-    tcase_add_loop_test(tests, remedy_fits_the_standby, 0, sizeof standbys / sizeof *standbys);
-    tcase_add_test(tests, stopped_service_is_not_blamed_on_its_first_resource);
-    tcase_add_test(tests, decoder_knows_the_released_sentences);
-    tcase_add_test(tests, each_cause_has_a_code_and_a_remedy_and_failures_come_first);
-    tcase_add_loop_test(tests, sentences_are_valid_text_of_limited_length, 0, 4);
-    tcase_add_loop_test(tests, causes_count_after_a_delay, 0, sizeof series / sizeof *series);
-    tcase_add_test(tests, a_transition_shows_its_time_but_is_published_once);
-    tcase_add_test(tests, a_burst_of_rejected_messages_is_no_recurrence);
-    tcase_add_test(tests, summary_promises_no_takeover_while_a_vote_is_missing);
-    tcase_add_test(tests, members_are_judged_without_the_service);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

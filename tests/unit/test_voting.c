@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Voting (U1 to U9). Node m starts at 1, so it may vote from 6 on. It has the default gap of 1.5 s
 // and the shortest lease: 3 s, less a margin of 0.06 s.
-#include <check.h>
 
+#include "harness/test.h"
 #include "script.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 enum { LEASE_MS = 3000, EPOCH = 100, NONCE_A = 5, NONCE_B = 6, NONCE_M = 1000 };
 
@@ -121,25 +120,26 @@ static void observes(const char *names)
 
 // --- U1 ----------------------------------------------------------------------------------------
 
-START_TEST(non_voter_neither_claims_nor_votes)
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("U1: scope");
+
+TEST(non_voter_neither_claims_nor_votes)
 {
     start("ab");
     at(s, 20);
     ck_assert(!happened("> claim"));
     ck_assert(!votes_for(from("a", MESSAGE_BEAT)));
 }
-END_TEST
 
-START_TEST(lease_is_at_most_five_seconds)
+TEST(lease_is_at_most_five_seconds)
 {
     script_config(s)->steady_lease_ns = 0;
     start("m");
     at(s, 6);
     ck_assert_double_eq_tol(steady_until(s), 10.9, 1e-6);
 }
-END_TEST
 
-START_TEST(role_outlasts_the_link)
+TEST(role_outlasts_the_link)
 {
     leads("ma");
     link_down(s);
@@ -148,9 +148,8 @@ START_TEST(role_outlasts_the_link)
     answer_between(7, 20);
     ck_assert(steady_until(s) > 22);
 }
-END_TEST
 
-START_TEST(leader_ignores_heartbeat_of_same_voters_and_yields_to_others)
+TEST(leader_ignores_heartbeat_of_same_voters_and_yields_to_others)
 {
     leads("mab");
     struct message rival = from("b", MESSAGE_BEAT);
@@ -164,11 +163,12 @@ START_TEST(leader_ignores_heartbeat_of_same_voters_and_yields_to_others)
     hear(rival);
     ck_assert(steady_until(s) == 0);
 }
-END_TEST
 
 // --- U2 ----------------------------------------------------------------------------------------
 
-START_TEST(new_voter_waits_five_seconds)
+CASE("U2: promises");
+
+TEST(new_voter_waits_five_seconds)
 {
     start("mab");
     at(s, 5.99);
@@ -176,9 +176,8 @@ START_TEST(new_voter_waits_five_seconds)
     at(s, 6);
     expect_line(s, "> release vote");
 }
-END_TEST
 
-START_TEST(promise_excludes_others_for_the_lease)
+TEST(promise_excludes_others_for_the_lease)
 {
     observes("mab");
     ck_assert(votes_for(from("a", MESSAGE_BEAT)));
@@ -189,9 +188,8 @@ START_TEST(promise_excludes_others_for_the_lease)
     at(s, 11);
     expect_line(s, "> release vote");
 }
-END_TEST
 
-START_TEST(promise_is_to_a_process_and_not_a_name)
+TEST(promise_is_to_a_process_and_not_a_name)
 {
     observes("mab");
     hear(from("a", MESSAGE_BEAT));
@@ -202,9 +200,8 @@ START_TEST(promise_is_to_a_process_and_not_a_name)
     restarted.lease.seq++;
     ck_assert(!votes_for(restarted));
 }
-END_TEST
 
-START_TEST(only_a_newer_release_ends_a_promise)
+TEST(only_a_newer_release_ends_a_promise)
 {
     observes("mab");
     const struct message older = from("a", MESSAGE_RELEASE);
@@ -213,9 +210,8 @@ START_TEST(only_a_newer_release_ends_a_promise)
     ck_assert(!votes_for(from("b", MESSAGE_CLAIM)));
     ck_assert(votes_for(from("a", MESSAGE_RELEASE))); // for b's claim, which has waited
 }
-END_TEST
 
-START_TEST(promised_voter_does_not_count_itself)
+TEST(promised_voter_does_not_count_itself)
 {
     start("mab");
     at(s, 6);
@@ -226,9 +222,8 @@ START_TEST(promised_voter_does_not_count_itself)
     at(s, 8.9);
     ck_assert(steady_until(s) == 0);
 }
-END_TEST
 
-START_TEST(lapsing_node_does_not_vote)
+TEST(lapsing_node_does_not_vote)
 {
     leads("mab");
     take_input(s, (struct input){.type = INPUT_RETAIN, .number = 1});
@@ -239,9 +234,8 @@ START_TEST(lapsing_node_does_not_vote)
     at(s, 8.9);
     ck_assert_ptr_null(strstr(transcript(s), "> release"));
 }
-END_TEST
 
-START_TEST(claim_with_outdated_epoch_is_refused)
+TEST(claim_with_outdated_epoch_is_refused)
 {
     observes("mab");
     hear(from("a", MESSAGE_BEAT));
@@ -251,11 +245,12 @@ START_TEST(claim_with_outdated_epoch_is_refused)
     ck_assert(!votes_for(claim));
     ck_assert_int_eq(sent_epoch(s), EPOCH);
 }
-END_TEST
 
 // --- U3 ----------------------------------------------------------------------------------------
 
-START_TEST(each_voter_has_one_vote)
+CASE("U3: counting");
+
+TEST(each_voter_has_one_vote)
 {
     start("mabcd");
     at(s, 6);
@@ -268,9 +263,8 @@ START_TEST(each_voter_has_one_vote)
     at(s, 6);
     ck_assert(steady_until(s) > 0);
 }
-END_TEST
 
-START_TEST(vote_counts_for_one_message_of_one_process)
+TEST(vote_counts_for_one_message_of_one_process)
 {
     leads("mab");
     at(s, 6.45);
@@ -283,9 +277,8 @@ START_TEST(vote_counts_for_one_message_of_one_process)
     hear(late);
     ck_assert_double_eq_tol(steady_until(s), 6.45 + 2.94, 1e-6);
 }
-END_TEST
 
-START_TEST(vote_from_before_a_release_never_counts)
+TEST(vote_from_before_a_release_never_counts)
 {
     start("mab");
     at(s, 6);
@@ -298,9 +291,8 @@ START_TEST(vote_from_before_a_release_never_counts)
     at(s, 6.5);
     ck_assert(steady_until(s) == 0);
 }
-END_TEST
 
-START_TEST(half_needs_a_request_sent_after_the_votes)
+TEST(half_needs_a_request_sent_after_the_votes)
 {
     start("mabc");
     at(s, 4.6);
@@ -318,9 +310,8 @@ START_TEST(half_needs_a_request_sent_after_the_votes)
     at(s, 11.01);
     ck_assert(steady_until(s) > 0);
 }
-END_TEST
 
-START_TEST(new_parameters_discard_open_ballots)
+TEST(new_parameters_discard_open_ballots)
 {
     struct params slower = params_default;
     leads("mab");
@@ -332,11 +323,12 @@ START_TEST(new_parameters_discard_open_ballots)
     hear(vote);
     ck_assert(steady_until(s) < 6.45 + 3);
 }
-END_TEST
 
 // --- U4 ----------------------------------------------------------------------------------------
 
-START_TEST(claim_needs_a_connection_older_than_any_lease)
+CASE("U4: the connection");
+
+TEST(claim_needs_a_connection_older_than_any_lease)
 {
     start("ma");
     at(s, 4.6);
@@ -350,9 +342,8 @@ START_TEST(claim_needs_a_connection_older_than_any_lease)
     answer_between(10, 10.2);
     ck_assert(steady_until(s) > 0);
 }
-END_TEST
 
-START_TEST(heartbeat_needs_a_connection_from_before_the_last_quarter_gap)
+TEST(heartbeat_needs_a_connection_from_before_the_last_quarter_gap, .loops = 2)
 {
     leads("ma");
     at(s, _i == 0 ? 8.55 : 8.58);
@@ -360,9 +351,8 @@ START_TEST(heartbeat_needs_a_connection_from_before_the_last_quarter_gap)
     answer_between(8.6, 9);
     ck_assert((steady_until(s) > 0) == (_i == 0));
 }
-END_TEST
 
-START_TEST(answer_of_an_earlier_connection_does_not_count)
+TEST(answer_of_an_earlier_connection_does_not_count)
 {
     leads("ma");
     at(s, 7);
@@ -370,9 +360,8 @@ START_TEST(answer_of_an_earlier_connection_does_not_count)
     answer(6.9);
     ck_assert_double_eq_tol(steady_until(s), 8.94, 1e-6);
 }
-END_TEST
 
-START_TEST(overtaken_answer_closes_no_connection)
+TEST(overtaken_answer_closes_no_connection)
 {
     start("ma");
     at(s, 4.6);
@@ -382,9 +371,8 @@ START_TEST(overtaken_answer_closes_no_connection)
     at(s, 10.2);
     ck_assert(!happened("witness disconnect"));
 }
-END_TEST
 
-START_TEST(silent_connection_is_closed_after_a_lease)
+TEST(silent_connection_is_closed_after_a_lease)
 {
     start("ma");
     at(s, 4.6);
@@ -394,11 +382,12 @@ START_TEST(silent_connection_is_closed_after_a_lease)
     at(s, 7.6);
     expect_line(s, "witness disconnect");
 }
-END_TEST
 
 // --- U5 ----------------------------------------------------------------------------------------
 
-START_TEST(leader_connects_when_votes_are_a_quarter_gap_overdue)
+CASE("U5: who connects");
+
+TEST(leader_connects_when_votes_are_a_quarter_gap_overdue)
 {
     leads("ma");
     at(s, 6.82);
@@ -406,9 +395,8 @@ START_TEST(leader_connects_when_votes_are_a_quarter_gap_overdue)
     at(s, 6.83);
     expect_line(s, "witness connect");
 }
-END_TEST
 
-START_TEST(deputy_connects_unless_the_leader_needs_the_witness)
+TEST(deputy_connects_unless_the_leader_needs_the_witness)
 {
     start("ma");
     struct message beat = from("a", MESSAGE_BEAT);
@@ -421,9 +409,8 @@ START_TEST(deputy_connects_unless_the_leader_needs_the_witness)
     hear(beat);
     expect_line(s, "witness connect");
 }
-END_TEST
 
-START_TEST(evicted_claimant_stays_away_for_ten_seconds)
+TEST(evicted_claimant_stays_away_for_ten_seconds)
 {
     start("ma");
     at(s, 5);
@@ -435,11 +422,12 @@ START_TEST(evicted_claimant_stays_away_for_ten_seconds)
     at(s, 15);
     expect_line(s, "witness connect");
 }
-END_TEST
 
 // --- U6 to U9 ----------------------------------------------------------------------------------
 
-START_TEST(leader_without_input_claims_again_only_after_input)
+CASE("U6: one-way loss");
+
+TEST(leader_without_input_claims_again_only_after_input)
 {
     leads("mab");
     at(s, 9);
@@ -450,9 +438,8 @@ START_TEST(leader_without_input_claims_again_only_after_input)
     at(s, 31);
     expect_line(s, "> claim");
 }
-END_TEST
 
-START_TEST(sole_voter_claims_again_without_input)
+TEST(sole_voter_claims_again_without_input)
 {
     start("m");
     at(s, 7);
@@ -462,9 +449,10 @@ START_TEST(sole_voter_claims_again_without_input)
     at(s, 15);
     expect_line(s, "> claim");
 }
-END_TEST
 
-START_TEST(witness_that_serves_both_voters_is_reported)
+CASE("U7: shared witness");
+
+TEST(witness_that_serves_both_voters_is_reported, .loops = 2)
 {
     leads("ma");
     at(s, 7);
@@ -477,9 +465,10 @@ START_TEST(witness_that_serves_both_voters_is_reported)
     answer_between(23.1, 23.1);
     ck_assert(happened("  U7") == (_i == 1));
 }
-END_TEST
 
-START_TEST(override_leads_alone_and_yields_to_any_heartbeat)
+CASE("U8: override");
+
+TEST(override_leads_alone_and_yields_to_any_heartbeat)
 {
     start("mab");
     at(s, 20);
@@ -493,9 +482,8 @@ START_TEST(override_leads_alone_and_yields_to_any_heartbeat)
     ck_assert(steady_until(s) == 0);
     ck_assert(!happened("steady"));
 }
-END_TEST
 
-START_TEST(majority_ends_the_override)
+TEST(majority_ends_the_override)
 {
     start("mab");
     take_input(s, (struct input){.type = INPUT_SOLO});
@@ -504,9 +492,10 @@ START_TEST(majority_ends_the_override)
     at(s, 10);
     expect_line(s, "unsteady lease");
 }
-END_TEST
 
-START_TEST(release_is_reported_after_the_vote_for_the_successor)
+CASE("U9: planned stops");
+
+TEST(release_is_reported_after_the_vote_for_the_successor)
 {
     leads("ma");
     take_input(s, (struct input){.type = INPUT_RETAIN, .number = 1});
@@ -523,9 +512,12 @@ START_TEST(release_is_reported_after_the_vote_for_the_successor)
     hear(from("a", MESSAGE_BEAT));
     expect_line(s, "stopped");
 }
-END_TEST
 
 // --- U7: the take-over test --------------------------------------------------------------------
+
+// The timeout allows for the test that steps through an hour.
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 120);
+CASE("U7: take-over test");
 
 static double clock_s;
 
@@ -581,7 +573,7 @@ static void pass_test(void)
     forget(s);
 }
 
-START_TEST(test_is_repeated_only_after_an_hour)
+TEST(test_is_repeated_only_after_an_hour)
 {
     pass_test();
     for (int i = 0; i < 3599; i++) {
@@ -592,9 +584,8 @@ START_TEST(test_is_repeated_only_after_an_hour)
     deputy_has(2, 2);
     expect_line(s, "witness connect");
 }
-END_TEST
 
-START_TEST(new_connection_process_or_address_ends_the_proof)
+TEST(new_connection_process_or_address_ends_the_proof, .loops = 3)
 {
     pass_test();
     struct message vote = vote_with(_i == 0 ? 3 : 2);
@@ -605,9 +596,8 @@ START_TEST(new_connection_process_or_address_ends_the_proof)
     hear(vote);
     ck_assert(status().is_unproved);
 }
-END_TEST
 
-START_TEST(delayed_vote_and_other_node_do_not_end_the_proof)
+TEST(delayed_vote_and_other_node_do_not_end_the_proof)
 {
     begin_test();
     const struct message delayed = vote_with(1);
@@ -618,18 +608,16 @@ START_TEST(delayed_vote_and_other_node_do_not_end_the_proof)
     hear(other);
     ck_assert(!status().is_unproved);
 }
-END_TEST
 
-START_TEST(late_loss_proves_nothing)
+TEST(late_loss_proves_nothing)
 {
     begin_test();
     deputy_has(1, 1.6);
     finish_test(2);
     ck_assert(status().is_unproved);
 }
-END_TEST
 
-START_TEST(loss_of_both_connections_proves_nothing)
+TEST(loss_of_both_connections_proves_nothing)
 {
     begin_test();
     at(s, clock_s += 0.2);
@@ -638,9 +626,8 @@ START_TEST(loss_of_both_connections_proves_nothing)
     deputy_has(2, 0.2);
     ck_assert(status().is_unproved);
 }
-END_TEST
 
-START_TEST(leader_must_lose_its_connection_in_time)
+TEST(leader_must_lose_its_connection_in_time)
 {
     begin_test();
     deputy_has(0, 0.4);
@@ -648,17 +635,15 @@ START_TEST(leader_must_lose_its_connection_in_time)
     witness(INPUT_WITNESS_DOWN);
     ck_assert(status().is_unproved);
 }
-END_TEST
 
-START_TEST(deputy_must_return_at_its_first_attempt)
+TEST(deputy_must_return_at_its_first_attempt)
 {
     begin_test();
     finish_test(3);
     ck_assert(status().is_unproved);
 }
-END_TEST
 
-START_TEST(deputy_at_a_new_address_reports_no_first_attempt)
+TEST(deputy_at_a_new_address_reports_no_first_attempt)
 {
     start("ma");
     uint32_t connections[4];
@@ -676,9 +661,8 @@ START_TEST(deputy_at_a_new_address_reports_no_first_attempt)
     ck_assert_uint_ne(connections[2], 0);
     ck_assert_uint_gt(connections[3], connections[2] + 1);
 }
-END_TEST
 
-START_TEST(test_begins_a_gap_after_the_last_attempt)
+TEST(test_begins_a_gap_after_the_last_attempt)
 {
     begin_test();
     witness(INPUT_WITNESS_DOWN);
@@ -689,9 +673,8 @@ START_TEST(test_begins_a_gap_after_the_last_attempt)
     deputy_has(1, 1.2);
     expect_line(s, "witness connect");
 }
-END_TEST
 
-START_TEST(refused_tests_become_rarer)
+TEST(refused_tests_become_rarer)
 {
     begin_test();
     int tests = 0;
@@ -703,18 +686,16 @@ START_TEST(refused_tests_become_rarer)
     }
     ck_assert_int_eq(tests, 6);
 }
-END_TEST
 
-START_TEST(test_without_result_is_repeated)
+TEST(test_without_result_is_repeated)
 {
     begin_test();
     forget(s);
     deputy_has(1, 26);
     expect_line(s, "witness connect");
 }
-END_TEST
 
-START_TEST(deputy_counts_the_witness_unless_the_leader_reports_its_failure)
+TEST(deputy_counts_the_witness_unless_the_leader_reports_its_failure, .loops = 2)
 {
     start("ma");
     struct message beat = from("a", MESSAGE_BEAT);
@@ -728,9 +709,8 @@ START_TEST(deputy_counts_the_witness_unless_the_leader_reports_its_failure)
     answer_between(4.6, 14);
     ck_assert((steady_until(s) > 0) == (_i == 1));
 }
-END_TEST
 
-START_TEST(failed_attempt_is_forgotten_without_another)
+TEST(failed_attempt_is_forgotten_without_another)
 {
     leads("ma");
     clock_s = 6;
@@ -739,9 +719,8 @@ START_TEST(failed_attempt_is_forgotten_without_another)
     deputy_has(0, 2);
     ck_assert_uint_eq(status().cut_off, 0);
 }
-END_TEST
 
-START_TEST(test_spares_a_connection_that_the_leader_needs)
+TEST(test_spares_a_connection_that_the_leader_needs)
 {
     begin_test();
     witness(INPUT_WITNESS_DOWN);
@@ -750,9 +729,8 @@ START_TEST(test_spares_a_connection_that_the_leader_needs)
     answer_between(8, 12);
     ck_assert(!happened("witness disconnect"));
 }
-END_TEST
 
-START_TEST(previous_release_is_not_tested)
+TEST(previous_release_is_not_tested)
 {
     leads("ma");
     ck_assert(!status().is_unproved);
@@ -760,9 +738,8 @@ START_TEST(previous_release_is_not_tested)
     hear(vote_of("a", sent_seq(s)));
     ck_assert(status().is_unproved);
 }
-END_TEST
 
-START_TEST(either_voter_reports_an_unreachable_witness)
+TEST(either_voter_reports_an_unreachable_witness)
 {
     pass_test();
     ck_assert_uint_eq(status().cut_off, 0);
@@ -772,9 +749,8 @@ START_TEST(either_voter_reports_an_unreachable_witness)
     probe(WITNESS_UNREACHABLE);
     ck_assert_uint_eq(status().cut_off, 3);
 }
-END_TEST
 
-START_TEST(witness_that_hangs_is_unreachable)
+TEST(witness_that_hangs_is_unreachable)
 {
     start("ma");
     at(s, 4.6);
@@ -782,9 +758,8 @@ START_TEST(witness_that_hangs_is_unreachable)
     at(s, 7.6);
     ck_assert_uint_eq(status().cut_off, 1);
 }
-END_TEST
 
-START_TEST(redundancy_falls_with_the_first_message_that_shows_it)
+TEST(redundancy_falls_with_the_first_message_that_shows_it)
 {
     pass_test();
     struct message vote = vote_with(2);
@@ -795,82 +770,4 @@ START_TEST(redundancy_falls_with_the_first_message_that_shows_it)
     ck_assert(status().lacks_witness);
     hear((struct message){.type = MESSAGE_INIT, .node = name_of("a")});
     ck_assert_uint_eq(status().silent, 2);
-}
-END_TEST
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("voting");
-    TCase *c = add_case(suite, "U1: scope");
-    tcase_add_test(c, non_voter_neither_claims_nor_votes);
-    tcase_add_test(c, lease_is_at_most_five_seconds);
-    tcase_add_test(c, role_outlasts_the_link);
-    tcase_add_test(c, leader_ignores_heartbeat_of_same_voters_and_yields_to_others);
-    c = add_case(suite, "U2: promises");
-    tcase_add_test(c, new_voter_waits_five_seconds);
-    tcase_add_test(c, promise_excludes_others_for_the_lease);
-    tcase_add_test(c, promise_is_to_a_process_and_not_a_name);
-    tcase_add_test(c, only_a_newer_release_ends_a_promise);
-    tcase_add_test(c, promised_voter_does_not_count_itself);
-    tcase_add_test(c, lapsing_node_does_not_vote);
-    tcase_add_test(c, claim_with_outdated_epoch_is_refused);
-    c = add_case(suite, "U3: counting");
-    tcase_add_test(c, each_voter_has_one_vote);
-    tcase_add_test(c, vote_counts_for_one_message_of_one_process);
-    tcase_add_test(c, vote_from_before_a_release_never_counts);
-    tcase_add_test(c, half_needs_a_request_sent_after_the_votes);
-    tcase_add_test(c, new_parameters_discard_open_ballots);
-    c = add_case(suite, "U4: the connection");
-    tcase_add_test(c, claim_needs_a_connection_older_than_any_lease);
-    tcase_add_loop_test(c, heartbeat_needs_a_connection_from_before_the_last_quarter_gap, 0, 2);
-    tcase_add_test(c, answer_of_an_earlier_connection_does_not_count);
-    tcase_add_test(c, overtaken_answer_closes_no_connection);
-    tcase_add_test(c, silent_connection_is_closed_after_a_lease);
-    c = add_case(suite, "U5: who connects");
-    tcase_add_test(c, leader_connects_when_votes_are_a_quarter_gap_overdue);
-    tcase_add_test(c, deputy_connects_unless_the_leader_needs_the_witness);
-    tcase_add_test(c, evicted_claimant_stays_away_for_ten_seconds);
-    c = add_case(suite, "U6: one-way loss");
-    tcase_add_test(c, leader_without_input_claims_again_only_after_input);
-    tcase_add_test(c, sole_voter_claims_again_without_input);
-    c = add_case(suite, "U7: shared witness");
-    tcase_add_loop_test(c, witness_that_serves_both_voters_is_reported, 0, 2);
-    c = add_case(suite, "U7: take-over test");
-    tcase_set_timeout(c, 120); // one test steps through an hour
-    tcase_add_test(c, test_is_repeated_only_after_an_hour);
-    tcase_add_loop_test(c, new_connection_process_or_address_ends_the_proof, 0, 3);
-    tcase_add_test(c, delayed_vote_and_other_node_do_not_end_the_proof);
-    tcase_add_test(c, late_loss_proves_nothing);
-    tcase_add_test(c, loss_of_both_connections_proves_nothing);
-    tcase_add_test(c, leader_must_lose_its_connection_in_time);
-    tcase_add_test(c, deputy_must_return_at_its_first_attempt);
-    tcase_add_test(c, deputy_at_a_new_address_reports_no_first_attempt);
-    tcase_add_test(c, test_begins_a_gap_after_the_last_attempt);
-    tcase_add_test(c, refused_tests_become_rarer);
-    tcase_add_test(c, test_without_result_is_repeated);
-    tcase_add_loop_test(c, deputy_counts_the_witness_unless_the_leader_reports_its_failure, 0, 2);
-    tcase_add_test(c, failed_attempt_is_forgotten_without_another);
-    tcase_add_test(c, test_spares_a_connection_that_the_leader_needs);
-    tcase_add_test(c, previous_release_is_not_tested);
-    tcase_add_test(c, either_voter_reports_an_unreachable_witness);
-    tcase_add_test(c, witness_that_hangs_is_unreachable);
-    tcase_add_test(c, redundancy_falls_with_the_first_message_that_shows_it);
-    c = add_case(suite, "U8: override");
-    tcase_add_test(c, override_leads_alone_and_yields_to_any_heartbeat);
-    tcase_add_test(c, majority_ends_the_override);
-    c = add_case(suite, "U9: planned stops");
-    tcase_add_test(c, release_is_reported_after_the_vote_for_the_successor);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

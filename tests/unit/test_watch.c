@@ -5,8 +5,8 @@
 #include "daemon/devices/rules/sparkplug.h"
 #include "daemon/devices/rules/watch_reading.h"
 #include "daemon/devices/watch_tally.h"
+#include "harness/test.h"
 
-#include <check.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,6 +37,12 @@ static void add(const char *section)
 
 // --- Settings ------------------------------------------------------------------------------------
 
+static void set_up(void);
+static void tear_down(void);
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down);
+CASE("watch");
+
 static const struct {
     const char *section, *error;
 } refusals[] = {
@@ -63,15 +69,14 @@ static const struct {
     {"{'family':'zigbee2mqtt','tag':'room={1}'}", "placeholder"},
 };
 
-START_TEST(bad_section_is_refused_with_its_cause)
+TEST(bad_section_is_refused_with_its_cause, .loops = COUNT(refusals))
 {
     const char *error = watches_add(&watches, quoted(refusals[_i].section).bytes);
     ck_assert_ptr_nonnull(error);
     ck_assert_msg(strstr(error, refusals[_i].error) != NULL, "%s", error);
 }
-END_TEST
 
-START_TEST(families_come_last_and_do_not_count)
+TEST(families_come_last_and_do_not_count, .loops = 2)
 {
     add(_i == 0 ? "auto" : "wled");
     add(_i == 0 ? "wled" : "auto");
@@ -84,7 +89,6 @@ START_TEST(families_come_last_and_do_not_count)
     ck_assert(!watches_find(&watches, "wled/x/status")->is_auto);
     ck_assert(watches_find(&watches, "x/status")->is_auto);
 }
-END_TEST
 
 static const char *filter_of(const char *topic)
 {
@@ -92,7 +96,7 @@ static const char *filter_of(const char *topic)
     return watch != NULL ? watch->topic : "";
 }
 
-START_TEST(prefix_adds_to_its_family)
+TEST(prefix_adds_to_its_family)
 {
     add("auto");
     add("{'family':'tasmota','prefix':'a/b'}");
@@ -105,9 +109,8 @@ START_TEST(prefix_adds_to_its_family)
     ck_assert_ptr_nonnull(
         watches_add(&watches, quoted("{'family':'tasmota','prefix':'a/b'}").bytes));
 }
-END_TEST
 
-START_TEST(names_limit_a_watch_and_put_it_first)
+TEST(names_limit_a_watch_and_put_it_first)
 {
     add("{'topic':'+/online','every':1}");
     add("auto");
@@ -130,9 +133,8 @@ START_TEST(names_limit_a_watch_and_put_it_first)
     }
     ck_assert_str_eq(filter_of("a/b/online"), "");
 }
-END_TEST
 
-START_TEST(filters_of_a_group_are_limited)
+TEST(filters_of_a_group_are_limited)
 {
     const struct text section = quoted("{'family':'wled','names':'x'}");
     for (int i = 0; i < WATCHES_MAX; i++) {
@@ -141,15 +143,13 @@ START_TEST(filters_of_a_group_are_limited)
     ck_assert_ptr_nonnull(strstr(watches_add(&watches, section.bytes), "64 filters"));
     ck_assert_ptr_nonnull(strstr(watches_add(&watches, "a/+"), "64 filters"));
 }
-END_TEST
 
-START_TEST(agents_compare_names)
+TEST(agents_compare_names)
 {
     add("{'family':'wled','names':'x'}");
     add("{'family':'wled','names':'y'}");
     ck_assert_uint_ne(watch_hash(&watches.all[0]), watch_hash(&watches.all[1]));
 }
-END_TEST
 
 // --- Words ---------------------------------------------------------------------------------------
 
@@ -187,16 +187,15 @@ static const struct {
     {"esphome", "sleeping", NAME_UNKNOWN},
 };
 
-START_TEST(payload_has_its_word)
+TEST(payload_has_its_word, .loops = COUNT(words))
 {
     const struct text payload = quoted(words[_i].payload);
     add(words[_i].section);
     ck_assert_int_eq(watch_read_word(watches.all, payload.bytes, strlen(payload.bytes)),
                      words[_i].word);
 }
-END_TEST
 
-START_TEST(only_the_star_matches_what_is_no_text)
+TEST(only_the_star_matches_what_is_no_text)
 {
     add("+/s");
     add("{'topic':'+/b','online':'*'}");
@@ -205,9 +204,8 @@ START_TEST(only_the_star_matches_what_is_no_text)
     ck_assert_int_eq(watch_read_word(&watches.all[0], NULL, 1 << 20), NAME_UNKNOWN);
     ck_assert_int_eq(watch_read_word(&watches.all[1], NULL, 1 << 20), NAME_ONLINE);
 }
-END_TEST
 
-START_TEST(bd_seq_is_found_among_other_fields)
+TEST(bd_seq_is_found_among_other_fields)
 {
     // A timestamp, a float, a double, and bdSeq 300 with its value before its name.
     static const char birth[] = "\x08\x81\x01"
@@ -223,7 +221,6 @@ START_TEST(bd_seq_is_found_among_other_fields)
     }
     ck_assert(!sparkplug_read_bd_seq(huge, sizeof huge - 1, &bd_seq));
 }
-END_TEST
 
 // --- Evidence ------------------------------------------------------------------------------------
 
@@ -393,7 +390,7 @@ static const struct {
     {{"auto"}, "x/status:online tele/x/LWT:Offline 1 tele/x/LWT= 60", NAME_ONLINE},
 };
 
-START_TEST(story_ends_in_its_state)
+TEST(story_ends_in_its_state, .loops = COUNT(stories))
 {
     add(stories[_i].sections[0]);
     if (stories[_i].sections[1] != NULL) {
@@ -402,14 +399,13 @@ START_TEST(story_ends_in_its_state)
     play(stories[_i].story);
     ck_assert_int_eq(device() != NULL ? device()->row.state : NAME_UNKNOWN, stories[_i].state);
 }
-END_TEST
 
 static bool has_details(const char *part)
 {
     return strstr(details.bytes, quoted(part).bytes) != NULL;
 }
 
-START_TEST(tags_add_up_and_follow_the_settings)
+TEST(tags_add_up_and_follow_the_settings)
 {
     add("{'topic':'+/+/t','every':10,'tag':['site={1}','old=1']}");
     add("wled");
@@ -422,9 +418,8 @@ START_TEST(tags_add_up_and_follow_the_settings)
     play("north/x/t=5");
     ck_assert(has_details("{'site':'far north'}"));
 }
-END_TEST
 
-START_TEST(tags_of_a_report_stay)
+TEST(tags_of_a_report_stay)
 {
     add("wled");
     play("wled/x/status=online");
@@ -432,9 +427,8 @@ START_TEST(tags_of_a_report_stay)
     play("wled/x/status=online wled/x/status=online");
     ck_assert(has_details("{'own':'1','family':'wled'}"));
 }
-END_TEST
 
-START_TEST(name_below_two_prefixes_is_reported)
+TEST(name_below_two_prefixes_is_reported)
 {
     add("tasmota");
     add("{'family':'tasmota','prefix':'a'}");
@@ -443,9 +437,8 @@ START_TEST(name_below_two_prefixes_is_reported)
     play("a/tele/x/LWT=Online");
     ck_assert(reading.has_other_prefix);
 }
-END_TEST
 
-START_TEST(device_below_its_familys_level_is_reported)
+TEST(device_below_its_familys_level_is_reported, .loops = 5)
 {
     add("{'family':'tasmota','every':10}");
     add("{'family':'tasmota','every':10,'prefix':'a/b'}");
@@ -455,7 +448,6 @@ START_TEST(device_below_its_familys_level_is_reported)
     play(messages[_i]);
     ck_assert_int_eq(reading.is_too_deep, _i >= 3);
 }
-END_TEST
 
 static const struct {
     const char *section, *message;
@@ -470,15 +462,14 @@ static const struct {
     {"{'topic':'+/t','every':10,'online':'*'}", "x/t=5", true},
 };
 
-START_TEST(reading_is_not_taken_for_the_beginning_of_a_connection)
+TEST(reading_is_not_taken_for_the_beginning_of_a_connection, .loops = COUNT(signs))
 {
     add(signs[_i].section);
     play(signs[_i].message);
     ck_assert_int_eq(reading.message.is_later, signs[_i].is_later);
 }
-END_TEST
 
-START_TEST(unread_will_among_readings_is_reported)
+TEST(unread_will_among_readings_is_reported)
 {
     add("+/#");
     play("x/relay=false");
@@ -486,7 +477,6 @@ START_TEST(unread_will_among_readings_is_reported)
     play("x/online=false");
     ck_assert(reading.is_misunderstood);
 }
-END_TEST
 
 static const struct {
     const char *section, *message;
@@ -516,16 +506,15 @@ static const struct {
     {"{'family':'tasmota','every':10}", "tele/x/SENSOR={'Reachable':false}", true},
 };
 
-START_TEST(word_of_death_among_readings_is_no_evidence)
+TEST(word_of_death_among_readings_is_no_evidence, .loops = COUNT(doubts))
 {
     add(doubts[_i].section);
     play(doubts[_i].message);
     ck_assert_int_eq(device() != NULL, doubts[_i].is_evidence);
     ck_assert_int_eq(reading.is_misunderstood, !doubts[_i].is_evidence);
 }
-END_TEST
 
-START_TEST(name_without_a_stored_topic_fills_the_filter)
+TEST(name_without_a_stored_topic_fills_the_filter)
 {
     char topic[WATCH_TEXT_BYTES];
     add("a/+/s");
@@ -534,7 +523,6 @@ START_TEST(name_without_a_stored_topic_fills_the_filter)
     ck_assert(watch_word_topic(&watches.all[0], "x", NULL, topic));
     ck_assert_str_eq(topic, "a/x/s");
 }
-END_TEST
 
 // --- Warnings ------------------------------------------------------------------------------------
 
@@ -549,7 +537,7 @@ void log_printf(enum actor_log_level level, const char *format, ...)
     warnings += level == ACTOR_LOG_WARNING;
 }
 
-START_TEST(only_a_section_without_any_message_is_idle)
+TEST(only_a_section_without_any_message_is_idle)
 {
     static struct watch_tally tallies[WATCHES_MAX];
     add("typo/+");
@@ -561,9 +549,8 @@ START_TEST(only_a_section_without_any_message_is_idle)
     ck_assert_ptr_nonnull(strstr(warning.bytes, "typo/+"));
     ck_assert_ptr_nonnull(strstr(warning.bytes, "ACL"));
 }
-END_TEST
 
-START_TEST(auto_warns_unless_a_family_has_found_a_device)
+TEST(auto_warns_unless_a_family_has_found_a_device)
 {
     static struct watch_tally tallies[WATCHES_MAX];
     add("own/+");
@@ -578,39 +565,4 @@ START_TEST(auto_warns_unless_a_family_has_found_a_device)
     tallies[watches_find(&watches, "x/online") - watches.all].has_found_name = true;
     watch_tally_warn_empty(tallies, &watches, "g");
     ck_assert_int_eq(warnings, 1);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("watch");
-    TCase *tests = tcase_create("watch");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_loop_test(tests, bad_section_is_refused_with_its_cause, 0, COUNT(refusals));
-    tcase_add_loop_test(tests, families_come_last_and_do_not_count, 0, 2);
-    tcase_add_test(tests, prefix_adds_to_its_family);
-    tcase_add_test(tests, names_limit_a_watch_and_put_it_first);
-    tcase_add_test(tests, filters_of_a_group_are_limited);
-    tcase_add_test(tests, agents_compare_names);
-    tcase_add_loop_test(tests, payload_has_its_word, 0, COUNT(words));
-    tcase_add_test(tests, only_the_star_matches_what_is_no_text);
-    tcase_add_test(tests, bd_seq_is_found_among_other_fields);
-    tcase_add_loop_test(tests, story_ends_in_its_state, 0, COUNT(stories));
-    tcase_add_test(tests, tags_add_up_and_follow_the_settings);
-    tcase_add_test(tests, tags_of_a_report_stay);
-    tcase_add_test(tests, name_below_two_prefixes_is_reported);
-    tcase_add_loop_test(tests, device_below_its_familys_level_is_reported, 0, 5);
-    tcase_add_loop_test(tests, reading_is_not_taken_for_the_beginning_of_a_connection, 0,
-                        COUNT(signs));
-    tcase_add_test(tests, unread_will_among_readings_is_reported);
-    tcase_add_loop_test(tests, word_of_death_among_readings_is_no_evidence, 0, COUNT(doubts));
-    tcase_add_test(tests, name_without_a_stored_topic_fills_the_filter);
-    tcase_add_test(tests, only_a_section_without_any_message_is_idle);
-    tcase_add_test(tests, auto_warns_unless_a_family_has_found_a_device);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
