@@ -240,7 +240,7 @@ def tests() -> set[str]:
     names = {path.stem for path in (ROOT / "tests/raft/schedules").iterdir()}
     names |= {path.stem for path in (ROOT / "tests/fuzz").glob("*.c")}
     for source in (ROOT / "tests").glob("*/test_*.c"):
-        names |= set(re.findall(r"START_TEST\((\w+)\)", source.read_text()))
+        names |= set(re.findall(r"^TEST\(\s*(\w+)", source.read_text(), re.MULTILINE))
     for source in (ROOT / "tests/system").glob("case_*.py"):
         names |= set(re.findall(r"^def (\w+)\(world", source.read_text(), re.MULTILINE))
     return names
