@@ -264,7 +264,7 @@ static void black_out_members(void)
 }
 
 FIXTURE(.tear_down = close_group, .timeout_s = TEST_NO_TIMEOUT);
-CASE("H4, H6: bursts and unequal members");
+CASE("H6: blackouts");
 
 TEST(living_member_is_listed_within_two_cycles_of_a_blackout, .loops = TRANSPORTS * PROFILES)
 {
@@ -300,6 +300,8 @@ static void stall_members(void)
     }
 }
 
+CASE("H4: stalls");
+
 TEST(stall_within_the_members_keepalive_causes_no_leave, .first = BROKER * PROFILES,
      .loops = (TRANSPORTS - BROKER) * PROFILES)
 {
@@ -307,6 +309,8 @@ TEST(stall_within_the_members_keepalive_causes_no_leave, .first = BROKER * PROFI
 }
 
 // --- Dead members --------------------------------------------------------------------------------
+
+CASE("H6: dead members");
 
 // Returns the time that the manual gives for the longest keepalive of the group.
 static int64_t leave_limit_ns(void)

@@ -134,7 +134,7 @@ static void reconnect(void)
 }
 
 FIXTURE(.set_up = set_up, .timeout_s = 60);
-CASE("follower");
+CASE("follow: rules");
 
 TEST(each_change_is_one_call)
 {
