@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "register.h"
 
-#include "absence_record.h"
 #include "base/util/hash.h"
 #include "base/util/utf8.h"
+#include "row_absences.h"
 
 #include <string.h>
 #include <sys/param.h>

@@ -46,7 +46,7 @@ enum { NAME_REASONS = NAME_UNHEALTHY + 1 };
 
 enum absence_cause { ABSENCE_UNKNOWN, ABSENCE_REBOOTED, ABSENCE_RESTARTED, ABSENCE_NETWORK };
 
-// The time from a leave to the next join; see absence_record.h. A number that is 0 is unknown.
+// The time from a leave to the next join; see row_absences.h. A number that is 0 is unknown.
 struct absence {
     int64_t left_ms, joined_ms; // by the clocks of their makers. `left_ms` identifies the absence
     int64_t missing_ms;         // from the leave to the join
@@ -280,7 +280,7 @@ uint32_t register_skip_unchanged(const struct name_register *names, uint32_t pos
                                  uint64_t version);
 
 // Adds a stored row, unless the register has a later one. The name is presumed to be as the row
-// says. Returns the entry if the row was taken; memo.h completes it.
+// says. Returns the entry if the row was taken; shared_timeout.h completes it.
 struct register_entry *register_restore(struct name_register *names, const char *name,
                                         const struct register_row *row, struct register_time now);
 

@@ -3,7 +3,7 @@
 #include "member_parts.h"
 
 #include "base/util/time_units.h"
-#include "presence/absence_record.h"
+#include "presence/row_absences.h"
 
 static bool is_join_pending(const struct register_entry *entry)
 {

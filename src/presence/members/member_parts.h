@@ -21,7 +21,7 @@ static inline bool is_pending(const struct register_entry *entry)
     return name_is_joined(entry->observed.state) && !entry->observed.is_present;
 }
 
-// --- member_ranks.c ---
+// --- member_agents.c ---
 
 unsigned ranks_own_traits(const struct member_register *m);
 

@@ -3,7 +3,7 @@
 #ifndef PRESENCE_STATIONS_STATION_ABSENCE_H
 #define PRESENCE_STATIONS_STATION_ABSENCE_H
 
-#include "presence/absence_record.h"
+#include "presence/row_absences.h"
 
 // These change the absences of the entry's row for the leave or join that its observation has.
 void station_absence_begin(struct register_entry *entry, struct register_time now);

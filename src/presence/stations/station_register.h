@@ -4,7 +4,7 @@
 #ifndef PRESENCE_STATIONS_STATION_REGISTER_H
 #define PRESENCE_STATIONS_STATION_REGISTER_H
 
-#include "presence/memo.h"
+#include "presence/shared_timeout.h"
 #include "station_absence.h"
 
 enum { STATION_FOR_DEFAULT_S = 120, STATION_FOR_MAX_S = 604800, STATION_SLICES = 1024 };

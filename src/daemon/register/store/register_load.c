@@ -7,7 +7,7 @@
 #include "daemon/agent/stored_record.h"
 #include "daemon/base/atomic_file.h"
 #include "daemon/journal/segments.h"
-#include "presence/absence_record.h"
+#include "presence/row_absences.h"
 #include "register_text.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
 #include "base/os/thread.h"
 #include "daemon/base/atomic_file.h"
 #include "daemon/journal/segments.h"
-#include "presence/absence_record.h"
+#include "presence/row_absences.h"
 #include "register_text.h"
 
 #include <inttypes.h>

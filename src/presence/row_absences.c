@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "absence_record.h"
+#include "row_absences.h"
 
 #include "base/util/hash.h"
 #include "base/util/time_units.h"

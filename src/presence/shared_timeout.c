@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "memo.h"
+#include "shared_timeout.h"
 
 #include "base/util/time_units.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The absences in a row (doc/protocol/presence.md, "Absences"). The agent that makes a leave or a
 // join writes the record, and everybody else copies it.
-#ifndef PRESENCE_ABSENCE_H
-#define PRESENCE_ABSENCE_H
+#ifndef PRESENCE_ROW_ABSENCES_H
+#define PRESENCE_ROW_ABSENCES_H
 
 #include "register.h"
 

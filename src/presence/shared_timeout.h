@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // An observation in a form that outlasts the process (rule R7). A memo accompanies a row that is
 // stored, or that is sent to an agent which catches up.
-#ifndef PRESENCE_MEMO_H
-#define PRESENCE_MEMO_H
+#ifndef PRESENCE_SHARED_TIMEOUT_H
+#define PRESENCE_SHARED_TIMEOUT_H
 
 #include "register.h"
 
