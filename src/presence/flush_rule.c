@@ -27,7 +27,7 @@ struct flush_mark flush_mark(const struct register_entry *entry)
         row->known_ms,
         row->for_s == 0,
         row->is_doubted,
-        row->owes_event,
+        row->is_event_pending,
         row->topic.made_ms,
         row->topic.is_doubted,
         (int64_t)row->topic.claim.id,
@@ -69,10 +69,10 @@ void flush_note_snapshot(struct flush_mark *mark, const struct register_entry *e
 
 bool flush_has_budget(const struct flush_budget *budget, int64_t now_ns)
 {
-    return budget->repaid_s - now_ns / NS_PER_S < (int64_t)FLUSH_LINE_S * FLUSH_BURST_LINES;
+    return budget->full_s - now_ns / NS_PER_S < (int64_t)FLUSH_LINE_S * FLUSH_BURST_LINES;
 }
 
 void flush_spend_line(struct flush_budget *budget, int64_t now_ns)
 {
-    budget->repaid_s = MAX(budget->repaid_s, (uint32_t)(now_ns / NS_PER_S)) + FLUSH_LINE_S;
+    budget->full_s = MAX(budget->full_s, (uint32_t)(now_ns / NS_PER_S)) + FLUSH_LINE_S;
 }

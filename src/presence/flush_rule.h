@@ -25,7 +25,7 @@ enum { FLUSH_BURST_LINES = 1000, FLUSH_LINE_S = 5 };
 
 // Zero-initialize.
 struct flush_budget {
-    uint32_t repaid_s; // when the whole burst is available again
+    uint32_t full_s; // when the whole burst is available again
 };
 
 bool flush_has_budget(const struct flush_budget *budget, int64_t now_ns);

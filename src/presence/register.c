@@ -31,7 +31,7 @@ void register_init(struct name_register *names, void *memory, uint32_t capacity,
     names->versions = (uint64_t *)(names->entries + capacity);
     names->buckets = (uint32_t *)(names->versions + capacity / BLOCK_ENTRIES + 1);
     names->oldest = names->buckets + capacity;
-    names->debts = (uint8_t *)(names->oldest + capacity / BLOCK_ENTRIES + 1);
+    names->pending_bits = (uint8_t *)(names->oldest + capacity / BLOCK_ENTRIES + 1);
 }
 
 // Brokers close the connection of a client that has these characters in a topic.
@@ -138,8 +138,8 @@ void register_remove(struct name_register *names, struct register_entry *entry)
     names->ops->drop(names->context, entry);
     names->counts[entry->row.state]--;
     names->first_serial = MAX(names->first_serial, entry->row.serial);
-    for (int debt = 0; debt < REGISTER_DEBTS; debt++) {
-        register_acquit(names, entry, (enum register_debt)debt);
+    for (int work = 0; work < PENDING_KINDS; work++) {
+        register_clear_pending(names, entry, (enum pending_work)work);
     }
     register_touch(names, entry);
     *entry = (struct register_entry){.next = names->first_unused};
@@ -228,7 +228,7 @@ static bool make_room(struct name_register *names)
     struct register_entry cleared = *oldest;
     cleared.row.state = NAME_FORGOTTEN;
     bool may_have_topic =
-        oldest->row.state == NAME_OFFLINE || names->debts[position_of(names, oldest)] != 0;
+        oldest->row.state == NAME_OFFLINE || names->pending_bits[position_of(names, oldest)] != 0;
     if (names->is_writer && may_have_topic && !names->ops->write_state(names->context, &cleared)) {
         return false;
     }
@@ -282,7 +282,8 @@ void register_set_row(struct name_register *names, struct register_entry *entry,
     names->counts[entry->row.state]--;
     names->counts[row->state]++;
     entry->row = *row;
-    (row->owes_event ? register_owe : register_acquit)(names, entry, DEBT_EVENT);
+    (row->is_event_pending ? register_mark_pending : register_clear_pending)(names, entry,
+                                                                             PENDING_EVENT);
     register_touch(names, entry);
 }
 
@@ -335,35 +336,35 @@ bool observation_has_due_time(const struct observation *observed)
 
 // --- Debts ---------------------------------------------------------------------------------------
 
-bool register_owes(const struct name_register *names, const struct register_entry *entry,
-                   enum register_debt debt)
+bool register_is_pending(const struct name_register *names, const struct register_entry *entry,
+                         enum pending_work work)
 {
-    return (names->debts[position_of(names, entry)] & 1U << debt) != 0;
+    return (names->pending_bits[position_of(names, entry)] & 1U << work) != 0;
 }
 
-void register_owe(struct name_register *names, const struct register_entry *entry,
-                  enum register_debt debt)
+void register_mark_pending(struct name_register *names, const struct register_entry *entry,
+                           enum pending_work work)
 {
-    if (entry->row.state != NAME_UNKNOWN || debt == DEBT_REVIEW) {
-        names->owed[debt] += !register_owes(names, entry, debt);
-        names->debts[position_of(names, entry)] |= (uint8_t)(1U << debt);
+    if (entry->row.state != NAME_UNKNOWN || work == PENDING_REVIEW) {
+        names->pending[work] += !register_is_pending(names, entry, work);
+        names->pending_bits[position_of(names, entry)] |= (uint8_t)(1U << work);
     }
 }
 
-void register_acquit(struct name_register *names, const struct register_entry *entry,
-                     enum register_debt debt)
+void register_clear_pending(struct name_register *names, const struct register_entry *entry,
+                            enum pending_work work)
 {
-    names->owed[debt] -= register_owes(names, entry, debt);
-    names->debts[position_of(names, entry)] &= (uint8_t) ~(1U << debt);
+    names->pending[work] -= register_is_pending(names, entry, work);
+    names->pending_bits[position_of(names, entry)] &= (uint8_t) ~(1U << work);
 }
 
-struct register_entry *register_next_owed(struct name_register *names, enum register_debt debt)
+struct register_entry *register_next_pending(struct name_register *names, enum pending_work work)
 {
-    uint32_t at = names->cursors[debt];
-    while (at == names->used || (names->debts[at] & 1U << debt) == 0) {
+    uint32_t at = names->cursors[work];
+    while (at == names->used || (names->pending_bits[at] & 1U << work) == 0) {
         at = at == names->used ? 0 : at + 1;
     }
-    names->cursors[debt] = at + 1;
+    names->cursors[work] = at + 1;
     return &names->entries[at];
 }
 

@@ -113,7 +113,7 @@ struct register_row {
     struct topic_end topic;   // of a member
     uint16_t traits;          // of an agent; see enum agent_trait
     bool is_doubted;          // the topic may say something else of a station
-    bool owes_event;          // a station's join or leave, which the broker has yet to acknowledge
+    bool is_event_pending;    // a station's join or leave, which the broker has yet to acknowledge
     bool is_actord; // a member that announces itself as an agent, whether or not it publishes
     bool is_silent; // this agent has seen the member fail, and nobody has dismissed that
 };
@@ -137,15 +137,15 @@ struct observation {
 };
 
 // What an agent has yet to do about a name.
-enum register_debt {
-    DEBT_STATE,       // write the state topic, since the row has changed
-    DEBT_STATE_AGAIN, // write it, since the broker may lack it
-    DEBT_REVIEW,      // compare a station's row with the observation
-    DEBT_ROW,         // send its changed row to the other agents
-    DEBT_SHARE,       // send its row to an agent that catches up
-    DEBT_EVENT,       // publish its event; follows `owes_event` of the row
+enum pending_work {
+    PENDING_STATE,        // write the state topic, since the row has changed
+    PENDING_STATE_REPEAT, // write it, since the broker may lack it
+    PENDING_REVIEW,       // compare a station's row with the observation
+    PENDING_ROW,          // send its changed row to the other agents
+    PENDING_SHARE,        // send its row to an agent that catches up
+    PENDING_EVENT,        // publish its event; follows `is_event_pending` of the row
 };
-enum { REGISTER_DEBTS = DEBT_EVENT + 1 };
+enum { PENDING_KINDS = PENDING_EVENT + 1 };
 
 struct register_entry {
     uint64_t key;                 // 0: the entry is unused
@@ -219,8 +219,8 @@ struct name_register {
     uint32_t capacity, used, first_unused;
     uint32_t refusals;            // of new names, for lack of room
     uint32_t counts[NAME_STATES]; // of the rows
-    uint8_t *debts;               // for each entry, a bit for each debt
-    uint32_t owed[REGISTER_DEBTS], cursors[REGISTER_DEBTS];
+    uint8_t *pending_bits;        // for each entry, a bit for each debt
+    uint32_t pending[PENDING_KINDS], cursors[PENDING_KINDS];
     int64_t heard_ns; // this agent has received everything up to this time
     struct {
         struct pace pace;
@@ -296,22 +296,22 @@ void register_excuse(struct observation *observed, int64_t full_ns, int64_t outa
 // Whether a sleeper's deadline still follows from its own announcement.
 bool observation_has_due_time(const struct observation *observed);
 
-// A name without a row can owe only DEBT_REVIEW.
-void register_owe(struct name_register *names, const struct register_entry *entry,
-                  enum register_debt debt);
-void register_acquit(struct name_register *names, const struct register_entry *entry,
-                     enum register_debt debt);
-bool register_owes(const struct name_register *names, const struct register_entry *entry,
-                   enum register_debt debt);
+// A name without a row can owe only PENDING_REVIEW.
+void register_mark_pending(struct name_register *names, const struct register_entry *entry,
+                           enum pending_work work);
+void register_clear_pending(struct name_register *names, const struct register_entry *entry,
+                            enum pending_work work);
+bool register_is_pending(const struct name_register *names, const struct register_entry *entry,
+                         enum pending_work work);
 
 // Returns the entries with the debt in turn. There must be one.
-struct register_entry *register_next_owed(struct name_register *names, enum register_debt debt);
+struct register_entry *register_next_pending(struct name_register *names, enum pending_work work);
 
 // Rule R13: an event that may be missing comes before the name's state topic and its next change.
 static inline bool register_awaits_event(const struct name_register *names,
                                          const struct register_entry *entry)
 {
-    return entry->row.owes_event && !names->are_events_stuck;
+    return entry->row.is_event_pending && !names->are_events_stuck;
 }
 
 static inline int64_t time_distance(int64_t a, int64_t b)

@@ -12,12 +12,12 @@ enum {
     CLEARED_DAYS = 7, // for this long, a broker's old database may bring a cleared topic back
 };
 
-void state_topics_owe_all(struct name_register *names, int64_t now_ns)
+void state_topics_repeat_all(struct name_register *names, int64_t now_ns)
 {
     FOR_ENTRIES (entry, names) {
         bool is_recent = now_ns - entry->ended_ns < NS_PER_S * 86400 * CLEARED_DAYS;
         if (entry->row.state != NAME_FORGOTTEN || is_recent) {
-            register_owe(names, entry, DEBT_STATE_AGAIN);
+            register_mark_pending(names, entry, PENDING_STATE_REPEAT);
         }
     }
 }
@@ -25,7 +25,7 @@ void state_topics_owe_all(struct name_register *names, int64_t now_ns)
 void state_topics_hold(struct name_register *names, struct register_entry *entry, bool holds)
 {
     if (entry->is_state_held && !holds) {
-        register_owe(names, entry, DEBT_STATE_AGAIN);
+        register_mark_pending(names, entry, PENDING_STATE_REPEAT);
     }
     entry->is_state_held = holds;
 }
@@ -64,20 +64,20 @@ void state_topics_hold_members(struct name_register *members, bool may_return, b
         state_topics_hold(members, entry, is_doubted || is_awaited || lacks_event);
         // A change that has stayed owed through an interruption is as old as a repeat.
         if (lacks_event || (is_doubted && !entry->member.is_confirmed)) {
-            register_acquit(members, entry, DEBT_STATE);
+            register_clear_pending(members, entry, PENDING_STATE);
         }
     }
 }
 
-static bool owes_any(const struct name_register *names)
+static bool has_pending_states(const struct name_register *names)
 {
-    return names->owed[DEBT_STATE] > 0 || names->owed[DEBT_STATE_AGAIN] > 0;
+    return names->pending[PENDING_STATE] > 0 || names->pending[PENDING_STATE_REPEAT] > 0;
 }
 
 void state_topics_refuse(struct name_register *names, struct register_entry *entry, int64_t now_ns)
 {
     pace_refuse(&names->states.pace);
-    register_owe(names, entry, DEBT_STATE_AGAIN);
+    register_mark_pending(names, entry, PENDING_STATE_REPEAT);
     if (names->states.refused == NULL) {
         names->states.refused = entry;
         names->states.refused_ns = now_ns;
@@ -88,23 +88,24 @@ void state_topics_settle(struct name_register *names, int64_t now_ns)
 {
     const struct register_entry *refused = names->states.refused;
     pace_settle(&names->states.pace, BATCH_MAX, now_ns);
-    if (refused != NULL && !register_owes(names, refused, DEBT_STATE_AGAIN)) {
+    if (refused != NULL && !register_is_pending(names, refused, PENDING_STATE_REPEAT)) {
         names->states.refused = NULL;
     }
-    if (!owes_any(names)) {
+    if (!has_pending_states(names)) {
         names->states.pace.waiting_ns = 0;
     }
 }
 
-static void write_some(struct name_register *names, enum register_debt debt, int limit,
+static void write_some(struct name_register *names, enum pending_work work, int limit,
                        int64_t now_ns)
 {
     struct pace *pace = &names->states.pace;
-    for (uint32_t left = names->owed[debt]; left > 0 && pace->sent < limit; left--) {
-        struct register_entry *entry = register_next_owed(names, debt);
-        const bool is_held = entry->is_state_held && !register_owes(names, entry, DEBT_STATE);
-        register_acquit(names, entry, DEBT_STATE);
-        register_acquit(names, entry, DEBT_STATE_AGAIN);
+    for (uint32_t left = names->pending[work]; left > 0 && pace->sent < limit; left--) {
+        struct register_entry *entry = register_next_pending(names, work);
+        const bool is_held =
+            entry->is_state_held && !register_is_pending(names, entry, PENDING_STATE);
+        register_clear_pending(names, entry, PENDING_STATE);
+        register_clear_pending(names, entry, PENDING_STATE_REPEAT);
         // A state follows its event, whose acknowledgement makes it owed again.
         if (is_held || register_awaits_event(names, entry)) {
             continue;
@@ -121,14 +122,15 @@ void state_topics_write(struct name_register *names, int64_t now_ns)
 {
     const int size = pace_size(&names->states.pace, BATCH_MAX);
     if (now_ns >= state_topics_deadline(names)) {
-        write_some(names, DEBT_STATE, size, now_ns);
-        write_some(names, DEBT_STATE_AGAIN, size < REPEATS_MAX ? size : REPEATS_MAX, now_ns);
+        write_some(names, PENDING_STATE, size, now_ns);
+        write_some(names, PENDING_STATE_REPEAT, size < REPEATS_MAX ? size : REPEATS_MAX, now_ns);
     }
 }
 
 int64_t state_topics_deadline(const struct name_register *names)
 {
-    return names->is_writer && owes_any(names) ? names->states.pace.next_ns : REGISTER_NEVER;
+    return names->is_writer && has_pending_states(names) ? names->states.pace.next_ns
+                                                         : REGISTER_NEVER;
 }
 
 void state_topics_hand_over(struct name_register *names)

@@ -6,7 +6,7 @@
 #include "register.h"
 
 // A connection has come up, so the broker may have lost any state topic.
-void state_topics_owe_all(struct name_register *names, int64_t now_ns);
+void state_topics_repeat_all(struct name_register *names, int64_t now_ns);
 
 // Rule R6: a row that may be outdated is not repeated until its hold ends. Changes are written.
 void state_topics_hold(struct name_register *names, struct register_entry *entry, bool holds);

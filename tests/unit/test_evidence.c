@@ -625,8 +625,8 @@ TEST(state_of_a_member_that_has_returned_is_not_repeated)
     struct name_register *names = &agent.stations.names;
     struct register_entry *member =
         register_restore(names, "x", &(struct register_row){.state = NAME_OFFLINE}, now());
-    register_owe(names, member, DEBT_STATE);
-    state_topics_owe_all(names, agent.now_ns);
+    register_mark_pending(names, member, PENDING_STATE);
+    state_topics_repeat_all(names, agent.now_ns);
     member->observed.state = NAME_ONLINE;
     state_topics_hold_members(names, false, true);
     state_topics_write(names, agent.now_ns);

@@ -534,8 +534,8 @@ static void add_causes(void *self, const struct agent_group *group, struct cause
 {
     FOR_RECEIVERS (to, alerts_of(self, group)) {
         // An error is outdated once another agent has delivered the alert, but not that of a test.
-        bool is_owed = to->notifier.outcome == NOTIFIER_FAILED && !to->sender.last.is_known;
-        if (is_owed || to->notifier.outcome == NOTIFIER_ABANDONED) {
+        bool is_pending = to->notifier.outcome == NOTIFIER_FAILED && !to->sender.last.is_known;
+        if (is_pending || to->notifier.outcome == NOTIFIER_ABANDONED) {
             causes_add(causes, CAUSE_NOTIFICATION_FAILING, "an alert was not delivered to hook %d",
                        to->notifier.number);
         }

@@ -40,8 +40,8 @@ struct name_sensors {
     // The names that have an entity: true if this connection has described it, and otherwise false.
     json_t *entities;
     bool is_up;
-    bool owes_missing; // the sensor "Missing"
-    bool owes_pass;
+    bool is_missing_pending; // the sensor "Missing"
+    bool is_pass_pending;
     uint64_t revision; // of the register, when the last pass began
     enum pass pass;
     struct name_cursor cursor;      // of PASS_ADDING
@@ -143,7 +143,7 @@ static void add_one(struct name_sensors *self)
     if (describe_name(self, &view)) {
         json_object_set_new(self->entities, view.name, json_true());
     } else {
-        self->owes_pass = true;
+        self->is_pass_pending = true;
     }
 }
 
@@ -166,23 +166,23 @@ static void remove_one(struct name_sensors *self)
     if (publish(self, "binary_sensor", id, "")) {
         json_object_del(self->entities, name);
     } else {
-        self->owes_pass = true;
+        self->is_pass_pending = true;
     }
 }
 
 static void advance(struct name_sensors *self)
 {
     const uint64_t revision = register_revision(self->group);
-    if (self->owes_missing) {
-        self->owes_missing = !describe_missing(self);
+    if (self->is_missing_pending) {
+        self->is_missing_pending = !describe_missing(self);
         // After a new description, a sensor with an expiry is unavailable until its next message.
         summary_renew_soon(self->group);
     }
-    if (self->pass == PASS_NONE && (self->owes_pass || revision != self->revision)) {
+    if (self->pass == PASS_NONE && (self->is_pass_pending || revision != self->revision)) {
         self->pass = PASS_ADDING;
         self->cursor = (struct name_cursor){0};
         self->revision = revision;
-        self->owes_pass = false;
+        self->is_pass_pending = false;
     }
     for (int i = 0; i < NAMES_AT_ONCE && actor_client_unacked(self->client) < UNACKED_MAX; i++) {
         switch (self->pass) {
@@ -212,7 +212,7 @@ static void on_retained(struct name_sensors *self, const struct actor_client_eve
             strlen(name) < sizeof self->next && json_object_size(self->entities) < FOUND_MAX;
         if (fits && json_object_get(self->entities, name) == NULL) {
             json_object_set_new(self->entities, name, json_false());
-            self->owes_pass = true;
+            self->is_pass_pending = true;
         }
     }
     json_decref(config);
@@ -222,7 +222,7 @@ static void on_client(void *context, const struct actor_client_event *event)
 {
     struct name_sensors *self = context;
     if (event->type == ACTOR_CLIENT_UP) {
-        self->is_up = self->owes_missing = self->owes_pass = true;
+        self->is_up = self->is_missing_pending = self->is_pass_pending = true;
     } else if (event->type == ACTOR_CLIENT_DOWN) {
         self->is_up = false;
         self->pass = PASS_NONE;

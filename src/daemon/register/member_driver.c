@@ -263,7 +263,7 @@ static bool reports_as_station(const struct group_register *self, const char *na
         return false;
     }
     const struct register_entry *entry = register_find(&self->station_register.names, name);
-    return entry != NULL && (name_is_joined(entry->row.state) || entry->row.owes_event);
+    return entry != NULL && (name_is_joined(entry->row.state) || entry->row.is_event_pending);
 }
 
 // A station that holds the turn as the last resort is a member, but has only a station's events.
@@ -425,9 +425,9 @@ void member_driver_forget(struct group_register *self, const char *name)
 static void keep_list(struct group_register *self)
 {
     if (!register_is_writer(self, TRAIT_LIST) || !self->members.facts.is_connected) {
-        self->members.owes_list = true;
-    } else if (self->members.owes_list && !member_register_has_news(&self->members)) {
-        self->members.owes_list = false;
+        self->members.is_list_outdated = true;
+    } else if (self->members.is_list_outdated && !member_register_has_news(&self->members)) {
+        self->members.is_list_outdated = false;
         list_members(self);
     }
 }

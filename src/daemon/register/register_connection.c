@@ -89,7 +89,7 @@ void register_connection_event(struct group_register *self, const struct actor_c
     if (event->type == ACTOR_CLIENT_UP) {
         const int64_t stall_ns = REGISTER_STALL_GAPS * self->group->state.gap_ns;
         actor_client_set_timeout(self->client, MAX(stall_ns, OVERDUE_MIN_S * NS_PER_S));
-        state_topics_owe_all(members, clock_boottime_ns());
+        state_topics_repeat_all(members, clock_boottime_ns());
         self->is_connected = true;
     } else if (event->type == ACTOR_CLIENT_DOWN) {
         snprintf(self->failure, sizeof self->failure, "%s", event->reason);
@@ -149,7 +149,7 @@ void register_write_last_states(struct group_register *self)
     state_topics_settle(names, clock_boottime_ns());
     member_register_hold_states(&self->members);
     state_topics_write(names, clock_boottime_ns());
-    if (own != NULL && register_owes(names, own, DEBT_STATE)) {
+    if (own != NULL && register_is_pending(names, own, PENDING_STATE)) {
         names->ops->write_state(self, own);
     }
 }

@@ -5,7 +5,7 @@
 #include "base/util/time_units.h"
 #include "presence/row_absences.h"
 
-static bool is_join_pending(const struct register_entry *entry)
+static bool is_change_a_join(const struct register_entry *entry)
 {
     return entry->member.reason == NAME_NEW || entry->member.reason == NAME_RETURNED;
 }
@@ -28,7 +28,7 @@ void member_absence_note(const struct member_register *m, struct register_entry 
     }
     const int64_t age_ms = (m->facts.now.ns - changed_ns) / NS_PER_MS;
     const struct register_time at = {changed_ns, m->facts.now.ms - age_ms};
-    if (!is_join_pending(entry)) {
+    if (!is_change_a_join(entry)) {
         absence_begin(entry, entry->member.reason, at);
     } else if (may_have_missed_return(m, entry)) {
         entry->row.absences[0].is_open = false;

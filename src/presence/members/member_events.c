@@ -22,7 +22,7 @@ static void tell_topic(struct member_register *m, struct register_entry *entry,
                        struct topic_end topic)
 {
     rows_set_topic(m, entry, topic);
-    register_owe(&m->names, entry, DEBT_ROW);
+    register_mark_pending(&m->names, entry, PENDING_ROW);
 }
 
 void member_events_question(struct member_register *m, struct register_entry *entry)
@@ -328,7 +328,7 @@ void member_events_stop(struct member_register *m)
     // A newcomer learns from this row that the topic has the agent's join.
     struct register_entry *own = register_find(&m->names, m->facts.self);
     if (own != NULL && may_have_successor(m)) {
-        register_owe(&m->names, own, DEBT_ROW);
+        register_mark_pending(&m->names, own, PENDING_ROW);
         member_exchange_flush(m);
     }
     prune_sightings(m);

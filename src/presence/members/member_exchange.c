@@ -100,7 +100,7 @@ void member_exchange_hurry(struct member_register *m)
 
 // --- Receiving -----------------------------------------------------------------------------------
 
-static void owe_differences(struct member_register *m, const uint8_t *own, const uint8_t *other)
+static void share_differences(struct member_register *m, const uint8_t *own, const uint8_t *other)
 {
     FOR_ENTRIES (entry, &m->names) {
         const size_t at = bucket_at(entry);
@@ -120,16 +120,16 @@ static void on_digest(struct member_register *m, const uint8_t *other, bool is_q
     if (is_same) {
         // Rule T8: the same rows as those of an agent that has missed nothing are complete too.
         m->is_complete |= is_complete && m->facts.is_stored;
-        m->exchange.owes_answer = is_question && m->is_complete && !is_complete;
+        m->exchange.is_response_pending = is_question && m->is_complete && !is_complete;
         if (self != NULL && name_is_joined(self->row.state)) {
             m->exchange.traits = self->row.traits;
         }
     } else {
-        owe_differences(m, own, other);
+        share_differences(m, own, other);
         // The answer lets the asker find the rows that this agent lacks. It gets none in turn.
-        m->exchange.owes_answer |= is_question;
+        m->exchange.is_response_pending |= is_question;
     }
-    if (m->exchange.owes_answer) {
+    if (m->exchange.is_response_pending) {
         rows_share(m, NULL, ranks_response_ns(m));
     }
     // One digest serves all agents, but each must have made its traits known.
@@ -231,16 +231,15 @@ static bool add_row(const struct member_register *m, struct member_tell *message
 }
 
 // Returns false if some rows do not fit.
-static bool add_rows(struct member_register *m, struct member_tell *message,
-                     enum register_debt debt)
+static bool add_rows(struct member_register *m, struct member_tell *message, enum pending_work work)
 {
-    while (m->names.owed[debt] > 0) {
-        const struct register_entry *entry = register_next_owed(&m->names, debt);
+    while (m->names.pending[work] > 0) {
+        const struct register_entry *entry = register_next_pending(&m->names, work);
         if (!add_row(m, message, entry)) {
             return false;
         }
-        register_acquit(&m->names, entry, DEBT_ROW);
-        register_acquit(&m->names, entry, DEBT_SHARE);
+        register_clear_pending(&m->names, entry, PENDING_ROW);
+        register_clear_pending(&m->names, entry, PENDING_SHARE);
     }
     return true;
 }
@@ -269,32 +268,32 @@ static bool may_tell(const struct member_register *m)
 
 void member_exchange_flush(struct member_register *m)
 {
-    while (may_tell(m) && m->names.owed[DEBT_ROW] > 0) {
+    while (may_tell(m) && m->names.pending[PENDING_ROW] > 0) {
         struct member_tell message = {.len = HEADER_BYTES};
-        add_rows(m, &message, DEBT_ROW);
+        add_rows(m, &message, PENDING_ROW);
         send_message(m, &message, false);
     }
 }
 
-static bool owes_share(const struct member_register *m)
+static bool has_pending_share(const struct member_register *m)
 {
-    return m->names.owed[DEBT_SHARE] > 0 || m->exchange.owes_answer;
+    return m->names.pending[PENDING_SHARE] > 0 || m->exchange.is_response_pending;
 }
 
 static void share(struct member_register *m)
 {
     struct member_tell message = {.len = HEADER_BYTES};
-    if (add_rows(m, &message, DEBT_SHARE) && m->exchange.owes_answer) {
-        m->exchange.owes_answer = !add_digest(m, &message, RECORD_ANSWER);
+    if (add_rows(m, &message, PENDING_SHARE) && m->exchange.is_response_pending) {
+        m->exchange.is_response_pending = !add_digest(m, &message, RECORD_ANSWER);
     }
     m->exchange.sent_ns = m->facts.now.ns;
-    send_message(m, &message, owes_share(m));
+    send_message(m, &message, has_pending_share(m));
 }
 
 static int64_t share_ns(const struct member_register *m)
 {
     const int64_t pause_ns = m->exchange.sent_ns + m->facts.gap_ns / MESSAGES_PER_GAP;
-    return owes_share(m) ? MAX(m->exchange.share_ns, pause_ns) : REGISTER_NEVER;
+    return has_pending_share(m) ? MAX(m->exchange.share_ns, pause_ns) : REGISTER_NEVER;
 }
 
 static int64_t traits_ns(const struct member_register *m)
@@ -329,7 +328,7 @@ int64_t member_exchange_run(struct member_register *m)
         m->exchange.sent_ns = now_ns;
         send_message(m, &(struct member_tell){.len = HEADER_BYTES}, false);
     }
-    if (!owes_share(m)) {
+    if (!has_pending_share(m)) {
         m->exchange.share_ns = 0;
     }
     return MIN(m->exchange.digest_ns, MIN(share_ns(m), traits_ns(m)));
@@ -339,7 +338,7 @@ int64_t member_exchange_run(struct member_register *m)
 void member_exchange_stop(struct member_register *m)
 {
     member_exchange_flush(m);
-    for (int i = 0; i < MESSAGES_AT_STOP && may_tell(m) && owes_share(m); i++) {
+    for (int i = 0; i < MESSAGES_AT_STOP && may_tell(m) && has_pending_share(m); i++) {
         share(m);
     }
 }

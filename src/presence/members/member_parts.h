@@ -16,7 +16,7 @@ static inline bool is_self(const struct member_register *m, const struct registe
 }
 
 // Whether the name counts as joined only until its deadline.
-static inline bool is_pending(const struct register_entry *entry)
+static inline bool is_leave_pending(const struct register_entry *entry)
 {
     return name_is_joined(entry->observed.state) && !entry->observed.is_present;
 }
@@ -103,7 +103,7 @@ void member_exchange_interrupt(struct member_register *m);
 // Another agent may have missed rows.
 void member_exchange_hurry(struct member_register *m);
 
-// Sends the rows with DEBT_ROW, and the notices.
+// Sends the rows with PENDING_ROW, and the notices.
 void member_exchange_flush(struct member_register *m);
 
 int64_t member_exchange_run(struct member_register *m); // returns when to call it again

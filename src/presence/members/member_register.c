@@ -32,7 +32,7 @@ static void announce(struct member_register *m, struct register_entry *entry)
                             .time = m->facts.now};
     memcpy(change.member, entry->name, sizeof change.member);
     entry->member.is_announced = change.is_join;
-    m->owes_list = true;
+    m->is_list_outdated = true;
     if (!is_self(m, entry)) {
         m->ops->announce(m->names.context, &change);
     }
@@ -59,7 +59,7 @@ static void on_join(struct member_register *m, const struct member_input *in)
 {
     struct register_entry *entry = register_find(&m->names, in->name);
     // A return shows that the broker has outlived the will, just as an answer would.
-    if (entry != NULL && is_pending(entry) && is_reported(entry->observed.reason)) {
+    if (entry != NULL && is_leave_pending(entry) && is_reported(entry->observed.reason)) {
         if (m->is_hearing && entry->observed.deadline_ns <= m->facts.now.ns) {
             decide_leave(m, entry);
         }
@@ -79,7 +79,7 @@ static void on_join(struct member_register *m, const struct member_input *in)
                                            .reason = in->reason,
                                            .is_present = true};
     entry->member.has_joined = true;
-    m->owes_list = true; // the list may lack a name whose leave was pending
+    m->is_list_outdated = true; // the list may lack a name whose leave was pending
     if (!entry->member.is_announced) {
         announce(m, entry);
         submit(m, entry);
@@ -180,7 +180,7 @@ static void on_status(struct member_register *m, struct register_entry *entry,
     observed->state = state;
     observed->seen_ms = now.ms;
     observed->for_s = (uint32_t)(MAX(in->back_by_ns - now.ns + NS_PER_S / 2, 0) / NS_PER_S);
-    m->owes_list = true;
+    m->is_list_outdated = true;
     copy_sleep(m, entry);
 }
 
@@ -194,7 +194,7 @@ static void excuse(const struct member_register *m, struct register_entry *entry
     entry->member.heard_ns = m->facts.now.ns;
     entry->member.differs_ns = 0;
     entry->member.is_missed = true;
-    if (!is_pending(entry)) {
+    if (!is_leave_pending(entry)) {
         return;
     }
     // A stopping broker sends the wills of living members.
@@ -211,7 +211,7 @@ static void interrupt(struct member_register *m)
         entry->member.is_claimant = entry->member.is_claim_fresh = false;
     }
     end_confirmation(m);
-    m->owes_list = true;
+    m->is_list_outdated = true;
     member_exchange_interrupt(m);
     member_events_interrupt(m);
 }
@@ -266,7 +266,7 @@ static void on_record(struct member_register *m, const char *name)
     // only listens, and so has never joined.
     bool is_presumed = entry->row.state == NAME_UNKNOWN && !entry->member.is_announced;
     int64_t soon_ns = m->facts.now.ns + REGISTER_STALL_GAPS * m->facts.gap_ns;
-    if (is_presumed && is_pending(entry)) {
+    if (is_presumed && is_leave_pending(entry)) {
         entry->observed.deadline_ns = MAX(entry->observed.deadline_ns, soon_ns);
     }
 }
@@ -301,7 +301,7 @@ static bool has_complete_rows(const struct member_register *m)
 
 // A leave counts only once the broker has answered a request that was sent after it. Returns when
 // to look again.
-static int64_t review_pending(struct member_register *m, struct register_entry *entry)
+static int64_t review_pending_leave(struct member_register *m, struct register_entry *entry)
 {
     const int64_t now_ns = m->facts.now.ns, deadline_ns = entry->observed.deadline_ns;
     // Stop waiting for a silent member whose leave another agent has published.
@@ -445,8 +445,8 @@ static void drop_old(struct member_register *m)
 // Returns when to look again.
 static int64_t review(struct member_register *m, struct register_entry *entry)
 {
-    if (is_pending(entry)) {
-        return review_pending(m, entry);
+    if (is_leave_pending(entry)) {
+        return review_pending_leave(m, entry);
     }
     copy_sleep(m, entry);
     review_reason(m, entry);
@@ -469,7 +469,7 @@ static int64_t on_timer(struct member_register *m)
     }
     ranks_update(m);
     FOR_ENTRIES (entry, &m->names) {
-        entry->member.is_confirmed |= m->is_complete && !is_pending(entry);
+        entry->member.is_confirmed |= m->is_complete && !is_leave_pending(entry);
         entry->member.is_remembered |= entry->member.is_confirmed && m->facts.is_stored;
         const int64_t review_ns = m->is_hearing ? review(m, entry) : REGISTER_NEVER;
         const int64_t change_ns = review_change(m, entry);
@@ -523,7 +523,7 @@ static void on_stop(struct member_register *m, const struct member_input *in)
 static void on_forget(struct member_register *m, struct register_entry *entry)
 {
     if (rows_forget(m, entry)) {
-        register_owe(&m->names, entry, DEBT_ROW);
+        register_mark_pending(&m->names, entry, PENDING_ROW);
         member_exchange_flush(m);
         member_exchange_hurry(m); // the row may get lost
     }
@@ -574,7 +574,7 @@ int64_t member_register_step(struct member_register *m, const struct member_inpu
         break;
     case MEMBER_INPUT_STATION:
         if (entry != NULL) {
-            m->owes_list = true;
+            m->is_list_outdated = true;
             register_remove(names, entry);
         }
         break;

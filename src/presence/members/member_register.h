@@ -71,8 +71,8 @@ struct member_register {
     const struct member_register_ops *ops;
     struct member_facts facts;
     uint64_t seed;
-    bool owes_list;      // the members have changed; the caller resets it
-    bool has_overflowed; // a change was dropped; the caller resets it
+    bool is_list_outdated; // the members have changed; the caller resets it
+    bool has_overflowed;   // a change was dropped; the caller resets it
 
     int64_t stepped_ns;   // the last step with a link; 0: none
     int64_t requested_ns; // when prove() was last called
@@ -87,10 +87,10 @@ struct member_register {
 
     struct {
         int64_t digest_ns, interval_ns;
-        int64_t share_ns; // when this agent sends the rows that it owes; 0: it owes none
-        int64_t sent_ns;  // its last such message
-        unsigned traits;  // that the other agents have; 0: not known
-        bool owes_answer; // to a digest
+        int64_t share_ns;         // when this agent sends the rows that it owes; 0: it owes none
+        int64_t sent_ns;          // its last such message
+        unsigned traits;          // that the other agents have; 0: not known
+        bool is_response_pending; // to a digest
     } exchange;
 
     struct {

@@ -95,7 +95,7 @@ void rows_set(struct member_register *m, struct register_entry *entry, struct re
     const struct register_row old = entry->row;
     register_set_row(&m->names, entry, &row, m->facts.now);
     if (changes_state_topic(&old, &row)) {
-        register_owe(&m->names, entry, DEBT_STATE);
+        register_mark_pending(&m->names, entry, PENDING_STATE);
     }
     if (member_row_hash(&old) != member_row_hash(&row)) {
         entry->member.differs_ns = 0;
@@ -143,7 +143,7 @@ void rows_share(struct member_register *m, const struct register_entry *entry, i
 {
     const int64_t due_ns = m->facts.now.ns + wait_ns;
     if (entry != NULL) {
-        register_owe(&m->names, entry, DEBT_SHARE);
+        register_mark_pending(&m->names, entry, PENDING_SHARE);
     }
     if (m->exchange.share_ns == 0 || due_ns < m->exchange.share_ns) {
         m->exchange.share_ns = due_ns;
@@ -349,7 +349,7 @@ void rows_take(struct member_register *m, const struct told_row *told)
     }
     // Rule T6: the sender of a row that loses gets the winner, but only from one agent.
     if (is_same && !member_absence_is_news(&row, &told->row)) {
-        register_acquit(&m->names, entry, DEBT_SHARE);
+        register_clear_pending(&m->names, entry, PENDING_SHARE);
     } else {
         rows_share(m, entry, ranks_response_ns(m));
     }

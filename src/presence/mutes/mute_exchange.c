@@ -110,14 +110,14 @@ static void on_digest(struct mute_exchange *x, const uint8_t *bytes, size_t len,
     }
     if (!mute_table_compare(&x->table, digest)) {
         // One digest serves all agents that have the same.
-        x->owes_answer = false;
+        x->is_response_pending = false;
         if (is_question) {
             postpone_question(x);
         }
         return;
     }
     // The answer lets the asker find the mutes that this agent lacks. It gets none in turn.
-    x->owes_answer |= is_question;
+    x->is_response_pending |= is_question;
     if (is_unsure(x) && x->retries < RETRIES_MAX) {
         x->retries++;
         stay_unsure(x);
@@ -244,15 +244,15 @@ static bool add_digest(const struct mute_exchange *x, struct draft *draft, enum 
     return true;
 }
 
-static bool owes_share(const struct mute_exchange *x)
+static bool has_pending_share(const struct mute_exchange *x)
 {
-    return x->table.owed > 0 || x->owes_answer;
+    return x->table.pending > 0 || x->is_response_pending;
 }
 
 static void send_draft(struct mute_exchange *x, struct draft *draft)
 {
     memcpy(draft->bytes, prefix, PREFIX_BYTES);
-    draft->bytes[FLAGS_AT] = owes_share(x) ? HAS_MORE : 0;
+    draft->bytes[FLAGS_AT] = has_pending_share(x) ? HAS_MORE : 0;
     be_store(draft->bytes + SENT_AT, (uint64_t)x->facts.now.ms, TIME_BYTES);
     x->sent_ns = x->facts.now.ns;
     x->tell(x->context, draft->bytes, draft->len);
@@ -262,11 +262,11 @@ static void share(struct mute_exchange *x)
 {
     struct draft draft = new_draft(x);
     const struct mute_entry *entry;
-    while ((entry = mute_table_next_owed(&x->table)) != NULL && add_entry(&draft, entry)) {
-        mute_table_acquit(&x->table, entry);
+    while ((entry = mute_table_next_pending(&x->table)) != NULL && add_entry(&draft, entry)) {
+        mute_table_clear_pending(&x->table, entry);
     }
-    if (entry == NULL && x->owes_answer) {
-        x->owes_answer = !add_digest(x, &draft, RECORD_ANSWER);
+    if (entry == NULL && x->is_response_pending) {
+        x->is_response_pending = !add_digest(x, &draft, RECORD_ANSWER);
     }
     send_draft(x, &draft);
 }
@@ -305,7 +305,7 @@ static int64_t send_ns(const struct mute_exchange *x)
         return REGISTER_NEVER;
     }
     const int64_t free_ns = x->sent_ns + MIN(x->facts.gap_ns / MESSAGES_PER_GAP, PAUSE_MAX_NS);
-    return MAX(free_ns, owes_share(x) ? x->share_ns : x->question_ns);
+    return MAX(free_ns, has_pending_share(x) ? x->share_ns : x->question_ns);
 }
 
 static void send_due(struct mute_exchange *x)
@@ -313,7 +313,7 @@ static void send_due(struct mute_exchange *x)
     if (x->facts.now.ns < send_ns(x)) {
         return;
     }
-    if (owes_share(x)) {
+    if (has_pending_share(x)) {
         share(x);
         stay_unsure(x); // its question has to wait
     } else {
@@ -357,7 +357,7 @@ static void plan(struct mute_exchange *x)
         memcpy(x->digest, x->table.digest, sizeof x->digest);
         hurry(x, HURRY_GAPS * x->facts.gap_ns);
     }
-    if (!owes_share(x)) {
+    if (!has_pending_share(x)) {
         x->share_ns = 0;
         x->has_command = false;
     } else if (x->share_ns == 0) {
@@ -387,7 +387,7 @@ int64_t mute_exchange_step(struct mute_exchange *x, const struct mute_input *inp
         on_command(x, input);
         break;
     case MUTE_INPUT_STOP:
-        for (int i = 0; i < MESSAGES_AT_STOP && may_tell(x) && owes_share(x); i++) {
+        for (int i = 0; i < MESSAGES_AT_STOP && may_tell(x) && has_pending_share(x); i++) {
             share(x);
         }
         break;

@@ -29,7 +29,7 @@ struct mute_exchange {
     int64_t question_ns, interval_ns;
     int64_t share_ns; // when this agent begins to send what it owes; 0: it owes nothing
     int64_t sent_ns;
-    bool owes_answer;
+    bool is_response_pending;
     bool has_command;              // no other agent can send all that this one owes
     bool was_commanded;            // since the start
     uint32_t position;             // of the entry that the next question repeats

@@ -82,7 +82,7 @@ static struct mute_entry *add(struct mute_table *table, const char *name)
     memcpy(entry->name, name, strnlen(name, sizeof entry->name - 1));
     *chain = number;
     table->count++;
-    table->owed_buckets &= ~(1U << bucket_of(entry));
+    table->pending_buckets &= ~(1U << bucket_of(entry));
     return entry;
 }
 
@@ -106,7 +106,7 @@ static void drop(struct mute_table *table, struct mute_entry *entry)
     }
     const uint32_t number = *link;
     *link = entry->next;
-    mute_table_acquit(table, entry);
+    mute_table_clear_pending(table, entry);
     table->digest[bucket_of(entry)] -= hash_of(entry);
     *entry = (struct mute_entry){.next = table->first_unused};
     table->first_unused = number;
@@ -147,25 +147,25 @@ bool mute_equals(const struct mute *a, const struct mute *b)
 
 // --- Debts ---------------------------------------------------------------------------------------
 
-static void owe(struct mute_table *table, struct mute_entry *entry)
+static void mark_pending(struct mute_table *table, struct mute_entry *entry)
 {
-    table->owed += !entry->is_owed;
-    entry->is_owed = true;
+    table->pending += !entry->is_pending;
+    entry->is_pending = true;
 }
 
-void mute_table_acquit(struct mute_table *table, const struct mute_entry *entry)
+void mute_table_clear_pending(struct mute_table *table, const struct mute_entry *entry)
 {
-    table->owed -= entry->is_owed;
-    table->owed_buckets &= ~(1U << bucket_of(entry));
-    table->entries[entry - table->entries].is_owed = false;
+    table->pending -= entry->is_pending;
+    table->pending_buckets &= ~(1U << bucket_of(entry));
+    table->entries[entry - table->entries].is_pending = false;
 }
 
-const struct mute_entry *mute_table_next_owed(struct mute_table *table)
+const struct mute_entry *mute_table_next_pending(struct mute_table *table)
 {
-    if (table->owed == 0) {
+    if (table->pending == 0) {
         return NULL;
     }
-    while (!table->entries[table->cursor].is_owed) {
+    while (!table->entries[table->cursor].is_pending) {
         table->cursor = (table->cursor + 1) % table->used;
     }
     return &table->entries[table->cursor];
@@ -178,14 +178,14 @@ bool mute_table_compare(struct mute_table *table, const uint32_t digest[MUTE_BUC
         differing |= (uint32_t)(digest[i] != table->digest[i]) << i;
     }
     // The questions of many agents that start together cost one visit of the entries.
-    const uint32_t fresh = differing & ~table->owed_buckets;
+    const uint32_t fresh = differing & ~table->pending_buckets;
     for (uint32_t at = 0; fresh != 0 && at < table->used; at++) {
         struct mute_entry *entry = &table->entries[at];
         if (entry->key != 0 && (fresh & 1U << bucket_of(entry)) != 0) {
-            owe(table, entry);
+            mark_pending(table, entry);
         }
     }
-    table->owed_buckets |= differing;
+    table->pending_buckets |= differing;
     return differing != 0;
 }
 
@@ -272,7 +272,7 @@ static void command(struct mute_table *table, struct mute_entry *entry, struct m
 {
     mute.stamp_ms = MIN(MAX(table->now.ms, entry->mute.stamp_ms + 1), REGISTER_TIME_MAX_MS);
     set(table, entry, mute);
-    owe(table, entry);
+    mark_pending(table, entry);
 }
 
 bool mute_table_begin(struct mute_table *table, const char *name, int64_t for_ms, uint32_t origin)
@@ -334,11 +334,11 @@ static void take(struct mute_table *table, const char *name, struct mute mute)
     }
     const int order = compare(&mute, &entry->mute);
     if (order < 0) {
-        owe(table, entry);
+        mark_pending(table, entry);
         return;
     }
     // Rule MU5: the other agents have received the same message.
-    mute_table_acquit(table, entry);
+    mute_table_clear_pending(table, entry);
     if (order == 0) {
         return;
     }

@@ -24,8 +24,8 @@ struct mute {
 struct mute_entry {
     uint64_t key; // 0: the entry is unused
     struct mute mute;
-    uint32_t next; // the next entry of the chain or of the unused ones, from 1
-    bool is_owed;  // to the other agents
+    uint32_t next;   // the next entry of the chain or of the unused ones, from 1
+    bool is_pending; // to the other agents
     char name[REGISTER_NAME_BYTES];
 };
 
@@ -44,8 +44,8 @@ struct mute_table {
     uint32_t *chains;
     uint32_t used, first_unused;
     uint32_t count, in_force;
-    uint32_t owed, cursor;
-    uint32_t owed_buckets; // a bit for each bucket whose entries are all owed
+    uint32_t pending, cursor;
+    uint32_t pending_buckets; // a bit for each bucket whose entries are all owed
     uint32_t digest[MUTE_BUCKETS];
     uint64_t version; // grows with each change
     struct register_time now;
@@ -87,8 +87,8 @@ void mute_table_restore(struct mute_table *table, const char *name, struct mute 
 bool mute_table_compare(struct mute_table *table, const uint32_t digest[MUTE_BUCKETS]);
 
 // Returns the next entry that is owed, or NULL.
-const struct mute_entry *mute_table_next_owed(struct mute_table *table);
-void mute_table_acquit(struct mute_table *table, const struct mute_entry *entry);
+const struct mute_entry *mute_table_next_pending(struct mute_table *table);
+void mute_table_clear_pending(struct mute_table *table, const struct mute_entry *entry);
 
 static inline bool mute_is_in_force(const struct mute *mute)
 {

@@ -38,35 +38,35 @@ void station_outbox_heartbeat(struct station_publisher *p)
     send_message(p, (struct station_header){0}, NULL, 0);
 }
 
-static bool owes_rows(const struct station_publisher *p)
+static bool has_pending_rows(const struct station_publisher *p)
 {
-    const uint32_t *owed = p->stations->names.owed;
-    return p->owes_question || owed[DEBT_ROW] > 0 || owed[DEBT_SHARE] > 0;
+    const uint32_t *pending = p->stations->names.pending;
+    return p->is_request_pending || pending[PENDING_ROW] > 0 || pending[PENDING_SHARE] > 0;
 }
 
 // Changes and shared rows take turns, so that neither waits for the end of the other.
-static enum register_debt next_debt(const struct station_publisher *p)
+static enum pending_work next_work(const struct station_publisher *p)
 {
-    enum register_debt other = p->rows.debt == DEBT_ROW ? DEBT_SHARE : DEBT_ROW;
-    if (p->stations->names.owed[other] > 0) {
+    enum pending_work other = p->rows.work == PENDING_ROW ? PENDING_SHARE : PENDING_ROW;
+    if (p->stations->names.pending[other] > 0) {
         return other;
     }
-    return other == DEBT_ROW ? DEBT_SHARE : DEBT_ROW;
+    return other == PENDING_ROW ? PENDING_SHARE : PENDING_ROW;
 }
 
 static void send_rows(struct station_publisher *p)
 {
     struct name_register *names = &p->stations->names;
-    const enum register_debt debt = p->rows.debt = next_debt(p);
-    while (names->owed[debt] > 0 && p->rows.count < pace_size(&p->rows.pace, STATION_ROWS_MAX)) {
-        struct register_entry *entry = register_next_owed(names, debt);
-        register_acquit(names, entry, debt);
+    const enum pending_work work = p->rows.work = next_work(p);
+    while (names->pending[work] > 0 && p->rows.count < pace_size(&p->rows.pace, STATION_ROWS_MAX)) {
+        struct register_entry *entry = register_next_pending(names, work);
+        register_clear_pending(names, entry, work);
         p->rows.entries[p->rows.count++] = entry;
     }
-    p->rows.asks = p->owes_question;
-    p->owes_question = false;
-    struct station_header header = {.asks = p->rows.asks, .is_old = debt == DEBT_SHARE};
-    header.shares = header.is_old && names->owed[debt] > 0;
+    p->rows.asks = p->is_request_pending;
+    p->is_request_pending = false;
+    struct station_header header = {.asks = p->rows.asks, .is_old = work == PENDING_SHARE};
+    header.shares = header.is_old && names->pending[work] > 0;
     int next = 0, taken;
     do {
         taken = send_message(p, header, p->rows.entries + next, p->rows.count - next);
@@ -86,10 +86,10 @@ void station_publisher_refuse_rows(struct station_publisher *p)
 static void end_rows(struct station_publisher *p, bool has_failed)
 {
     for (int i = 0; has_failed && i < p->rows.count; i++) {
-        register_owe(&p->stations->names, p->rows.entries[i], p->rows.debt);
+        register_mark_pending(&p->stations->names, p->rows.entries[i], p->rows.work);
     }
     if (p->rows.asks) {
-        p->owes_question |= has_failed;
+        p->is_request_pending |= has_failed;
         p->progress_ns = now_of(p);
     }
     p->rows.count = 0;
@@ -98,16 +98,16 @@ static void end_rows(struct station_publisher *p, bool has_failed)
 
 // --- Events --------------------------------------------------------------------------------------
 
-static bool owes_events(const struct station_publisher *p)
+static bool has_pending_events(const struct station_publisher *p)
 {
-    return p->publishes && p->stations->names.owed[DEBT_EVENT] > 0;
+    return p->publishes && p->stations->names.pending[PENDING_EVENT] > 0;
 }
 
 // A row precedes its event, so that a successor knows each event that may be on the topic. But a
 // broker that takes no rows must not stop the events.
 static bool awaits_row(const struct station_publisher *p, const struct register_entry *entry)
 {
-    return register_owes(&p->stations->names, entry, DEBT_ROW) &&
+    return register_is_pending(&p->stations->names, entry, PENDING_ROW) &&
            !pace_is_stuck(&p->rows.pace, now_of(p));
 }
 
@@ -116,8 +116,8 @@ static void send_events(struct station_publisher *p)
     struct name_register *names = &p->stations->names;
     struct pace *pace = &p->events.pace;
     const int size = pace_size(pace, STATION_BATCH_MAX);
-    for (uint32_t left = names->owed[DEBT_EVENT]; left > 0 && pace->sent < size; left--) {
-        struct register_entry *entry = register_next_owed(names, DEBT_EVENT);
+    for (uint32_t left = names->pending[PENDING_EVENT]; left > 0 && pace->sent < size; left--) {
+        struct register_entry *entry = register_next_pending(names, PENDING_EVENT);
         if (awaits_row(p, entry)) {
             continue;
         }
@@ -163,9 +163,9 @@ static void check_events(struct station_publisher *p)
     if (were_stuck || !names->are_events_stuck) {
         return;
     }
-    for (uint32_t left = names->owed[DEBT_EVENT]; left > 0; left--) {
-        struct register_entry *entry = register_next_owed(names, DEBT_EVENT);
-        register_owe(names, entry, DEBT_STATE);
+    for (uint32_t left = names->pending[PENDING_EVENT]; left > 0; left--) {
+        struct register_entry *entry = register_next_pending(names, PENDING_EVENT);
+        register_mark_pending(names, entry, PENDING_STATE);
         station_register_note(p->stations, entry);
     }
 }
@@ -183,11 +183,11 @@ void station_outbox_settle(struct station_publisher *p)
     pace_settle(&p->rows.pace, STATION_ROWS_MAX, now_of(p));
     pace_settle(&p->events.pace, STATION_BATCH_MAX, now_of(p));
     state_topics_settle(&p->stations->names, now_of(p));
-    if (!owes_rows(p)) {
+    if (!has_pending_rows(p)) {
         p->rows.pace.waiting_ns = 0;
     }
     // Another agent may have published what this one could not.
-    if (p->stations->names.owed[DEBT_EVENT] == 0) {
+    if (p->stations->names.pending[PENDING_EVENT] == 0) {
         p->events.pace.waiting_ns = 0;
     }
     if (p->events.pace.waiting_ns == 0) {
@@ -211,7 +211,7 @@ bool station_publisher_has_news(const struct station_publisher *p)
         return true;
     }
     if (!p->stations->names.are_events_stuck) {
-        return owes_events(p);
+        return has_pending_events(p);
     }
     // If a state may end the connection, even stuck events get the beginning of each new one.
     return p->stations->names.states.pace.losses > 0 && p->publishes &&
@@ -223,7 +223,7 @@ static bool may_write_states(const struct station_publisher *p)
     const struct name_register *names = &p->stations->names;
     // Where the broker has a limit, a state would use up its quota or end the connection.
     bool has_limit = p->events.pace.slowness > 0 || names->states.pace.slowness > 0;
-    if (has_limit || names->owed[DEBT_EVENT] >= STATION_BATCH_MAX) {
+    if (has_limit || names->pending[PENDING_EVENT] >= STATION_BATCH_MAX) {
         return !station_publisher_has_news(p);
     }
     return true;
@@ -231,10 +231,10 @@ static bool may_write_states(const struct station_publisher *p)
 
 void station_outbox_send(struct station_publisher *p)
 {
-    if (owes_events(p) && now_of(p) >= p->events.pace.next_ns) {
+    if (has_pending_events(p) && now_of(p) >= p->events.pace.next_ns) {
         send_events(p);
     }
-    if (owes_rows(p) && now_of(p) >= p->rows.pace.next_ns) {
+    if (has_pending_rows(p) && now_of(p) >= p->rows.pace.next_ns) {
         send_rows(p);
     }
     if (may_write_states(p)) {
@@ -246,10 +246,10 @@ int64_t station_outbox_deadline(const struct station_publisher *p)
 {
     int64_t at_ns =
         may_write_states(p) ? state_topics_deadline(&p->stations->names) : REGISTER_NEVER;
-    if (owes_events(p)) {
+    if (has_pending_events(p)) {
         at_ns = MIN(at_ns, p->events.pace.next_ns);
     }
-    if (owes_rows(p)) {
+    if (has_pending_rows(p)) {
         at_ns = MIN(at_ns, p->rows.pace.next_ns);
     }
     return at_ns;

@@ -53,7 +53,7 @@ static void take_over(struct station_publisher *p)
 static void share_all(struct station_publisher *p)
 {
     FOR_ENTRIES (entry, &p->stations->names) {
-        register_owe(&p->stations->names, entry, DEBT_SHARE);
+        register_mark_pending(&p->stations->names, entry, PENDING_SHARE);
     }
 }
 
@@ -75,7 +75,7 @@ void station_publisher_catch_up(struct station_publisher *p)
     step_back(p);
     set_progress(p, STATIONS_AWAIT_ROWS);
     p->follows = false;
-    p->owes_question = true;
+    p->is_request_pending = true;
     share_all(p);
 }
 
@@ -89,7 +89,7 @@ static void advance(struct station_publisher *p)
         set_progress(p, STATIONS_CAUGHT_UP);
         return;
     }
-    bool has_asked = !p->owes_question && !p->rows.asks;
+    bool has_asked = !p->is_request_pending && !p->rows.asks;
     if (has_asked || pace_is_stuck(&p->rows.pace, now_of(p))) {
         set_progress(p, p->is_reading_denied ? STATIONS_CAUGHT_UP : STATIONS_READ_STATES);
     }
@@ -124,7 +124,7 @@ void station_publisher_connect(struct station_publisher *p, bool is_up)
         p->connected_ns = now_of(p);
         p->probed_ns = now_of(p) - p->gap_ns;
         station_register_excuse(p->stations, now_of(p) - names->heard_ns, true);
-        state_topics_owe_all(names, now_of(p));
+        state_topics_repeat_all(names, now_of(p));
         names->heard_ns = now_of(p);
     }
 }
@@ -220,7 +220,7 @@ void station_publisher_receive(struct station_publisher *p, const struct station
 {
     struct name_register *names = &p->stations->names;
     names->first_serial = MAX(names->first_serial, header->first_serial);
-    p->owes_question |= note_number(p, header);
+    p->is_request_pending |= note_number(p, header);
     if (header->asks) {
         share_all(p);
     }
@@ -237,7 +237,7 @@ void station_publisher_receive(struct station_publisher *p, const struct station
         if (strcmp(p->self, header->node) < 0 && !station_outbox_gives_way(p)) {
             return;
         }
-        p->owes_question = true;
+        p->is_request_pending = true;
         share_all(p);
     }
     if (!p->follows || now_of(p) - p->followed_ns > VACANCY_GAPS * p->gap_ns) {
@@ -261,7 +261,7 @@ static int64_t probe_ns(const struct station_publisher *p)
         return at_ns;
     }
     // Probes count towards a broker's quota.
-    if (p->events.pace.slowness > 0 && p->stations->names.owed[DEBT_EVENT] > 0) {
+    if (p->events.pace.slowness > 0 && p->stations->names.pending[PENDING_EVENT] > 0) {
         return at_ns;
     }
     return MIN(at_ns, MAX(p->stations->earliest_ns, p->probed_ns + PACE_PAUSE_MS * NS_PER_MS));

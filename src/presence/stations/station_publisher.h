@@ -92,10 +92,10 @@ struct station_publisher {
         int64_t hold_ns;   // the time left until outdated states are corrected
     } recovery;            // for station_recovery.c
 
-    bool owes_question;
+    bool is_request_pending;
     struct {
         struct pace pace;
-        enum register_debt debt; // of the open batch
+        enum pending_work work; // of the open batch
         bool asks;
         int count;
         struct register_entry *entries[STATION_ROWS_MAX];

@@ -33,7 +33,8 @@ void station_recovery_begin(struct station_publisher *p)
     }
     FOR_ENTRIES (entry, names) {
         // A state topic that confirms the row has ended this debt.
-        if (register_owes(names, entry, DEBT_STATE_AGAIN) && entry->row.state != NAME_FORGOTTEN) {
+        if (register_is_pending(names, entry, PENDING_STATE_REPEAT) &&
+            entry->row.state != NAME_FORGOTTEN) {
             entry->station.is_unverified = true;
             state_topics_hold(names, entry, true);
             entry->station.may_lack_join = name_is_joined(entry->row.state);

@@ -187,7 +187,7 @@ void station_register_note(struct station_register *s, struct register_entry *en
     *slice_ns = MIN(*slice_ns, entry->observed.deadline_ns);
     s->earliest_ns = MIN(s->earliest_ns, entry->observed.deadline_ns);
     if (change_ns != REGISTER_NEVER) {
-        register_owe(&s->names, entry, DEBT_REVIEW);
+        register_mark_pending(&s->names, entry, PENDING_REVIEW);
         s->review_ns = MIN(s->review_ns, change_ns);
     }
 }
@@ -558,7 +558,7 @@ static bool outweighs_row(const struct station_register *s, const struct registe
     const struct observation *observed = &entry->observed;
     const bool is_alive = observed->is_present && name_is_joined(observed->state);
     // The user has removed a name that nothing else could end.
-    if (entry->row.state == NAME_FORGOTTEN && entry->row.owes_event && observed->for_s == 0) {
+    if (entry->row.state == NAME_FORGOTTEN && entry->row.is_event_pending && observed->for_s == 0) {
         return false;
     }
     // Accept a leave, unless a report contradicts it. An overdue one is the cause of a new leave.

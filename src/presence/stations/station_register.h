@@ -31,7 +31,7 @@ struct station_register {
     struct register_time now; // the caller keeps these two current
     int64_t leave_after_ns;
     int64_t earliest_ns;  // no deadline is earlier
-    int64_t review_ns;    // no entry with DEBT_REVIEW may change its row earlier
+    int64_t review_ns;    // no entry with PENDING_REVIEW may change its row earlier
     int64_t full_ns;      // until then, a station counts as refused for lack of room
     int64_t duplicate_ns; // the latest `duplicate_ns` of the entries
     int64_t resumed_ns;   // the end of the last interruption in which reports may have been lost

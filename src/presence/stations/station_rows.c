@@ -11,7 +11,7 @@
 // Sleeping and waking raise the serial. That of the join was its time, unless a clock was wrong.
 static int64_t event_serial(const struct register_row *row)
 {
-    if (row->owes_event || !name_is_joined(row->state)) {
+    if (row->is_event_pending || !name_is_joined(row->state)) {
         return row->serial;
     }
     return MAX(row->since_ms, row->seen_ms) > row->known_ms ? row->known_ms : row->serial;
@@ -35,7 +35,7 @@ static bool is_event(enum name_state old, enum name_state state)
 // Rule R4: the first row of a name may have a leave that a fresh report has already ended.
 static bool is_outdated_leave(const struct register_entry *entry, const struct register_row *row)
 {
-    if (entry->row.state != NAME_UNKNOWN || name_is_joined(row->state) || row->owes_event) {
+    if (entry->row.state != NAME_UNKNOWN || name_is_joined(row->state) || row->is_event_pending) {
         return false;
     }
     return station_is_reporting(entry);
@@ -54,7 +54,7 @@ static void set_row(struct station_publisher *p, struct register_entry *entry,
 {
     struct name_register *names = &p->stations->names;
     if (is_event(entry->row.state, row->state) && !is_outdated_leave(entry, row)) {
-        bool is_news = row->owes_event && row->seen_ms != 0;
+        bool is_news = row->is_event_pending && row->seen_ms != 0;
         bool is_initial = p->is_new && entry->row.state == NAME_UNKNOWN && !is_news;
         // A name that is removed leaves first.
         struct register_row announced = *row;
@@ -73,8 +73,8 @@ static void change_row(struct station_publisher *p, struct register_entry *entry
                        const struct register_row *row)
 {
     set_row(p, entry, row);
-    register_owe(&p->stations->names, entry, DEBT_ROW);
-    register_owe(&p->stations->names, entry, DEBT_STATE);
+    register_mark_pending(&p->stations->names, entry, PENDING_ROW);
+    register_mark_pending(&p->stations->names, entry, PENDING_STATE);
 }
 
 // A serial follows the wall clock where it can, so that a change wins over earlier ones of which
@@ -86,7 +86,7 @@ static int64_t serial_after(const struct station_publisher *p, int64_t serial)
 
 static void begin_event(struct station_publisher *p, struct register_row *row)
 {
-    row->owes_event = true;
+    row->is_event_pending = true;
     row->known_ms = MAX(p->stations->now.ms, MIN(row->known_ms + 1, REGISTER_TIME_MAX_MS));
     // Rule R8: a restored file and a wrong clock can bring a serial back, but not a random number.
     p->seed += SPLITMIX_GAMMA;
@@ -150,17 +150,17 @@ void station_rows_review(struct station_publisher *p)
     struct name_register *names = &p->stations->names;
     int64_t next_ns = REGISTER_NEVER;
     int count = 0;
-    for (uint32_t left = names->owed[DEBT_REVIEW]; left > 0; left--) {
-        struct register_entry *entry = register_next_owed(names, DEBT_REVIEW);
+    for (uint32_t left = names->pending[PENDING_REVIEW]; left > 0; left--) {
+        struct register_entry *entry = register_next_pending(names, PENDING_REVIEW);
         const int64_t at_ns = station_change_ns(names, entry);
         if (at_ns <= now_of(p)) {
-            register_acquit(names, entry, DEBT_REVIEW);
+            register_clear_pending(names, entry, PENDING_REVIEW);
             adopt_observation(p, entry);
             if (++count == STATION_BATCH_MAX) {
                 return;
             }
         } else if (at_ns == REGISTER_NEVER) {
-            register_acquit(names, entry, DEBT_REVIEW);
+            register_clear_pending(names, entry, PENDING_REVIEW);
         } else {
             next_ns = MIN(next_ns, at_ns);
         }
@@ -178,7 +178,7 @@ void station_rows_repeat(struct station_publisher *p, struct register_entry *ent
 void station_rows_confirm(struct station_publisher *p, struct register_entry *entry)
 {
     struct register_row row = entry->row;
-    row.owes_event = false;
+    row.is_event_pending = false;
     change_row(p, entry, &row);
 }
 
@@ -243,8 +243,8 @@ static struct register_row merged(const struct register_row *own, const struct r
     if (own->serial == other->serial) {
         row.is_doubted |= lower->is_doubted;
         // One agent's acknowledgement of an event is enough.
-        if (lower->known_ms == higher->known_ms && !lower->owes_event) {
-            row.owes_event = false;
+        if (lower->known_ms == higher->known_ms && !lower->is_event_pending) {
+            row.is_event_pending = false;
         }
     }
     if (has_missed_removal(lower, higher)) {
@@ -262,7 +262,7 @@ static bool contradicts_witness(const struct station_publisher *p,
         return false;
     }
     // Any agent may remove a name.
-    if (row->state == NAME_FORGOTTEN && row->owes_event) {
+    if (row->state == NAME_FORGOTTEN && row->is_event_pending) {
         return false;
     }
     return name_is_joined(row->state) != name_is_joined(entry->row.state);
@@ -314,7 +314,7 @@ void station_publisher_merge(struct station_publisher *p, struct register_entry 
     if (has_published_after(entry, &row)) {
         row.is_doubted = true;
         entry->station.resumed_ms = 0;
-        register_owe(names, entry, DEBT_SHARE);
+        register_mark_pending(names, entry, PENDING_SHARE);
     }
     if (is_old && contradicts_witness(p, entry, &row)) {
         overrule(p, entry, &row);
@@ -322,18 +322,18 @@ void station_publisher_merge(struct station_publisher *p, struct register_entry 
         set_row(p, entry, &row);
         entry->station.has_new_tags &= is_old; // the publisher has heard them too
         station_register_follow(p->stations, entry, memo, is_old);
-        register_owe(names, entry, p->publishes ? DEBT_STATE : DEBT_STATE_AGAIN);
+        register_mark_pending(names, entry, p->publishes ? PENDING_STATE : PENDING_STATE_REPEAT);
     } else if (row.is_doubted != old.is_doubted || row.known_ms != old.known_ms ||
-               row.owes_event != old.owes_event) {
+               row.is_event_pending != old.is_event_pending) {
         set_row(p, entry, &row);
-        register_owe(names, entry, DEBT_STATE_AGAIN);
+        register_mark_pending(names, entry, PENDING_STATE_REPEAT);
     } else if (absences_differ(&row, &old)) {
         set_row(p, entry, &row);
     }
     // The sender is behind, and may have written its state while it was alone.
     if (entry->row.serial > other->serial && entry->row.state != other->state) {
-        register_owe(names, entry, DEBT_STATE_AGAIN);
-        register_owe(names, entry, DEBT_SHARE);
+        register_mark_pending(names, entry, PENDING_STATE_REPEAT);
+        register_mark_pending(names, entry, PENDING_SHARE);
     }
 }
 
@@ -367,7 +367,8 @@ void station_publisher_read(struct station_publisher *p, const char *name,
     }
     if (entry != NULL && row.serial <= entry->row.serial) {
         bool is_current = row.serial == entry->row.serial && row.state == entry->row.state;
-        (is_current ? register_acquit : register_owe)(names, entry, DEBT_STATE_AGAIN);
+        (is_current ? register_clear_pending : register_mark_pending)(names, entry,
+                                                                      PENDING_STATE_REPEAT);
         // The station may have returned during the outage; station_recovery.c ends the hold.
         // A broker that fails to take states has not gone back, and must be reported soon.
         const bool lacks_leave = name_is_joined(row.state) && entry->row.state == NAME_OFFLINE;
@@ -390,8 +391,8 @@ void station_publisher_read(struct station_publisher *p, const char *name,
     }
     set_row(p, entry, &row);
     station_register_follow(p->stations, entry, &no_memo, true);
-    register_owe(names, entry, DEBT_SHARE);
+    register_mark_pending(names, entry, PENDING_SHARE);
     if (state->serial != 0) {
-        register_acquit(names, entry, DEBT_STATE_AGAIN);
+        register_clear_pending(names, entry, PENDING_STATE_REPEAT);
     }
 }

@@ -526,29 +526,30 @@ static bool are_members_idle(const struct member_register *members)
 bool agent_is_idle(const struct agent *agent)
 {
     const struct station_publisher *stations = &agent->stations;
-    const uint32_t *owed = stations->stations->names.owed;
+    const uint32_t *pending = stations->stations->names.pending;
     if (agent->first != agent->end || agent->acked_ns != 0 || agent->overdue_ns != REGISTER_NEVER) {
         return false;
     }
-    if (stations->progress != STATIONS_CAUGHT_UP || stations->owes_question ||
+    if (stations->progress != STATIONS_CAUGHT_UP || stations->is_request_pending ||
         site.policy[ROWS] != ACCEPT) {
         return false;
     }
     FOR_ENTRIES (entry, &stations->stations->names) {
-        bool owes_join = entry->station.may_lack_join && station_is_reporting(entry);
-        if (entry->is_state_held || entry->station.is_unverified || owes_join) {
+        bool is_join_pending = entry->station.may_lack_join && station_is_reporting(entry);
+        if (entry->is_state_held || entry->station.is_unverified || is_join_pending) {
             return false;
         }
     }
-    uint32_t debts = owed[DEBT_ROW] + owed[DEBT_SHARE] + owed[DEBT_EVENT];
+    uint32_t pending_bits = pending[PENDING_ROW] + pending[PENDING_SHARE] + pending[PENDING_EVENT];
     if (stations->publishes) {
-        debts += owed[DEBT_REVIEW] + owed[DEBT_STATE] + owed[DEBT_STATE_AGAIN];
+        pending_bits +=
+            pending[PENDING_REVIEW] + pending[PENDING_STATE] + pending[PENDING_STATE_REPEAT];
     }
     int publishers = 0;
     FOR_AGENTS (each) {
         publishers += each->stations.publishes;
     }
-    return publishers == 1 && debts == 0 && are_members_idle(&agent->members);
+    return publishers == 1 && pending_bits == 0 && are_members_idle(&agent->members);
 }
 
 void agent_skip(struct agent *agent, int64_t span_ns)

@@ -191,7 +191,7 @@ static bool find_files(struct snapshot *snapshot, const char *path)
     char recent_path[PATH_MAX + sizeof "-recent"];
     snprintf(recent_path, sizeof recent_path, "%s-recent", path);
     if (access(recent_path, F_OK) == 0) {
-        snapshot->is_owed = true;
+        snapshot->is_pending = true;
         snapshot->obsolete_path = strdup(recent_path);
         if (snapshot->obsolete_path == NULL) {
             return false;
@@ -218,7 +218,7 @@ bool register_store_load(struct register_store *store, struct journal *journal,
         store->is_intact = is_read && !loader.has_gap;
     }
     if (path != NULL && !store->is_intact) {
-        snapshot->is_owed = true;
+        snapshot->is_pending = true;
         log_printf(ACTOR_LOG_WARNING,
                    "%s or its journal is incomplete -> going on with what can be read, so some "
                    "events may be published again (check the disk)",

@@ -134,7 +134,7 @@ static bool hold(struct store_slot *slot, const struct journal_change *change)
 
 static bool has_lines(const struct store_slot *slot)
 {
-    return slot->mark.digest != 0 || slot->budget.repaid_s != 0;
+    return slot->mark.digest != 0 || slot->budget.full_s != 0;
 }
 
 // Copies the row's absences that the journal lacks. Returns whether there were any.
@@ -300,7 +300,7 @@ static int64_t search(struct register_store *store, int64_t now_ns)
 
 static void note_failure(struct snapshot *snapshot, int64_t now_ns)
 {
-    snapshot->is_owed = true;
+    snapshot->is_pending = true;
     snapshot->retry_ns = now_ns + RETRY_S * NS_PER_S;
 }
 
@@ -313,7 +313,7 @@ static void note_no_memory(struct snapshot *snapshot)
 static void begin_draft(struct register_store *store, int64_t now_ns, bool has_stopped)
 {
     struct snapshot *snapshot = &store->snapshot;
-    snapshot->is_owed = snapshot->is_outdated = false;
+    snapshot->is_pending = snapshot->is_outdated = false;
     snapshot->taken_ns = now_ns;
     snapshot->renewal_ns = now_ns + SNAPSHOT_PERIOD_S * NS_PER_S;
     snapshot->cursor = 0;
@@ -407,7 +407,7 @@ static int64_t run_snapshot(struct register_store *store, int64_t now_ns)
         return now_ns + PAUSE_MS * NS_PER_MS;
     }
     int64_t due_ns = REGISTER_NEVER;
-    if (snapshot->is_owed || is_outweighed(store)) {
+    if (snapshot->is_pending || is_outweighed(store)) {
         due_ns = snapshot->retry_ns;
     } else if (snapshot->is_outdated) {
         due_ns = snapshot->renewal_ns;

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { ROW_DOUBTED = 1, ROW_OWES_EVENT = 2, ROW_AGENT = 4 };
+enum { ROW_DOUBTED = 1, ROW_EVENT_PENDING = 2, ROW_AGENT = 4 };
 enum { EXTRAS_INDEX = 11 };
 enum { ROW_SILENT = 1024, ROW_ACTORD = 2048 };
 
@@ -209,7 +209,7 @@ size_t register_write_row(const struct register_entry *entry, const struct regis
     const int64_t known_ms = MIN(MAX(row->known_ms, row->topic.made_ms), REGISTER_TIME_MAX_MS);
     const bool is_doubted = row->is_doubted || row->topic.is_doubted || row->topic.claim.id != 0;
     const bool publishes = (row->traits & TRAIT_TOPIC) != 0;
-    int flags = is_doubted * ROW_DOUBTED + row->owes_event * ROW_OWES_EVENT +
+    int flags = is_doubted * ROW_DOUBTED + row->is_event_pending * ROW_EVENT_PENDING +
                 publishes * ROW_AGENT + row->is_silent * ROW_SILENT + row->is_actord * ROW_ACTORD;
     struct extras extras = {0};
     add_number(&extras, "ends", row->expired_serial, 0);
@@ -266,7 +266,7 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
                                         .state = (enum name_state)state,
                                         .reason = (enum name_reason)reason,
                                         .is_doubted = (flags & ROW_DOUBTED) != 0,
-                                        .owes_event = (flags & ROW_OWES_EVENT) != 0,
+                                        .is_event_pending = (flags & ROW_EVENT_PENDING) != 0,
                                         .is_silent = (flags & ROW_SILENT) != 0,
                                         .is_actord = (flags & (ROW_ACTORD | ROW_AGENT)) != 0};
     const json_t *extras = json_array_get(array, EXTRAS_INDEX);
