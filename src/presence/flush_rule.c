@@ -15,7 +15,7 @@ static uint32_t silence_s(const struct register_entry *entry)
 
 static bool lacks_grace(const struct register_entry *entry)
 {
-    return entry->observed.graces == REGISTER_GRACES_MAX;
+    return entry->observed.missed_timeouts == REGISTER_MISSED_TIMEOUTS_MAX;
 }
 
 struct flush_mark flush_mark(const struct register_entry *entry)
@@ -24,7 +24,7 @@ struct flush_mark flush_mark(const struct register_entry *entry)
     const int64_t facts[] = {
         name_is_joined(row->state) ? NAME_ONLINE : row->state,
         row->reason,
-        row->known_ms,
+        row->event_ms,
         row->for_s == 0,
         row->is_doubted,
         row->is_event_pending,

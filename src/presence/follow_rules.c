@@ -98,7 +98,7 @@ static void limit_orphaned_summary(struct follower *f, int64_t now_ns)
     }
     const struct followed_name *writer = &f->names[number - 1];
     if (writer->is_read && writer->reported == NAME_OFFLINE) {
-        f->session.vouched_ns = MIN(f->session.vouched_ns, now_ns + HANDOVER_NS);
+        f->session.valid_until_ns = MIN(f->session.valid_until_ns, now_ns + HANDOVER_NS);
     }
 }
 
@@ -195,7 +195,7 @@ static void on_summary(struct follower *f, const struct follower_input *in)
         f->latest_until_ms = in->summary.until_ms;
     }
     s->summary = in->summary;
-    s->vouched_ns = in->now.ns + left_ms * NS_PER_MS;
+    s->valid_until_ns = in->now.ns + left_ms * NS_PER_MS;
     if (in->is_retained) {
         limit_orphaned_summary(f, in->now.ns);
     }
@@ -212,10 +212,10 @@ static enum follower_problem find_problem(const struct follower *f, int64_t now_
     if (s->has_overrun) {
         return FOLLOWER_LACKS_STATES;
     }
-    if (s->vouched_ns == 0) {
+    if (s->valid_until_ns == 0) {
         return now_ns - s->up_ns >= OVERDUE_NS ? FOLLOWER_NO_SUMMARY : FOLLOWER_FINE;
     }
-    if (now_ns >= s->vouched_ns) {
+    if (now_ns >= s->valid_until_ns) {
         return FOLLOWER_EXPIRED;
     }
     if (f->stations > 0 && !s->summary.has_stations) {
@@ -235,7 +235,7 @@ static enum follower_problem find_problem(const struct follower *f, int64_t now_
 static bool has_all_states(const struct follower *f, int64_t now_ns)
 {
     const struct follower_session *s = &f->session;
-    if (s->vouched_ns == 0 || f->held > 0 || lacks_states(s)) {
+    if (s->valid_until_ns == 0 || f->held > 0 || lacks_states(s)) {
         return false;
     }
     // Topics that the summary does not count may have arrived before some that it does.
@@ -253,7 +253,7 @@ static void set_status(struct follower *f, enum follower_status status)
 static int64_t advance(struct follower *f, struct register_time now)
 {
     struct follower_session *s = &f->session;
-    if (f->held > 0 && s->vouched_ns != 0 && now.ns >= f->release_ns) {
+    if (f->held > 0 && s->valid_until_ns != 0 && now.ns >= f->release_ns) {
         release_held(f);
     }
     if (!s->is_complete && has_all_states(f, now.ns)) {
@@ -262,15 +262,15 @@ static int64_t advance(struct follower *f, struct register_time now)
         forget_unread(f, now);
     }
     set_status(f, s->is_complete ? FOLLOWER_COMPLETE : FOLLOWER_PARTIAL);
-    return s->is_complete && s->lacking_ns == 0 ? s->vouched_ns : now.ns + POLL_NS;
+    return s->is_complete && s->lacking_ns == 0 ? s->valid_until_ns : now.ns + POLL_NS;
 }
 
 // A new subscription brings all retained messages again.
 static int64_t reread(struct follower *f, int64_t now_ns)
 {
     if (now_ns < f->reread_ns) {
-        const int64_t vouched_ns = f->session.vouched_ns;
-        return now_ns < vouched_ns ? MIN(f->reread_ns, vouched_ns) : f->reread_ns;
+        const int64_t valid_until_ns = f->session.valid_until_ns;
+        return now_ns < valid_until_ns ? MIN(f->reread_ns, valid_until_ns) : f->reread_ns;
     }
     f->reread_pause_ns = MIN(MAX(2 * f->reread_pause_ns, OVERDUE_NS), REREAD_MAX_NS);
     f->reread_ns = now_ns + f->reread_pause_ns;
@@ -297,7 +297,7 @@ static int64_t review(struct follower *f, struct register_time now)
         return REGISTER_NEVER;
     case FOLLOWER_NO_RETAINED:
         set_status(f, FOLLOWER_PARTIAL);
-        return f->session.vouched_ns;
+        return f->session.valid_until_ns;
     case FOLLOWER_LACKS_STATES:
         set_status(f, FOLLOWER_PARTIAL);
         return reread(f, now.ns);

@@ -61,11 +61,11 @@ struct follower_ops {
 // What has arrived on one connection.
 struct follower_session {
     struct followed_summary summary;
-    int64_t up_ns;       // 0: the subscriptions are not answered yet
-    int64_t vouched_ns;  // the end of the summary's validity; 0: none has arrived
-    int64_t retained_ns; // when the last retained state has arrived; 0: none has
-    int64_t counted_ns;  // when `joined` or `offline` last changed
-    int64_t lacking_ns;  // since when the summary counts more; 0: it does not
+    int64_t up_ns;          // 0: the subscriptions are not answered yet
+    int64_t valid_until_ns; // the end of the summary's validity; 0: none has arrived
+    int64_t retained_ns;    // when the last retained state has arrived; 0: none has
+    int64_t counted_ns;     // when `joined` or `offline` last changed
+    int64_t lacking_ns;     // since when the summary counts more; 0: it does not
     uint32_t joined, offline;
     bool has_retained_summary;
     bool has_overrun, is_complete;

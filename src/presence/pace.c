@@ -34,7 +34,7 @@ void pace_wait(struct pace *pace, int64_t now_ns)
     }
 }
 
-void pace_excuse(struct pace *pace, int64_t outage_ns)
+void pace_exclude_outage(struct pace *pace, int64_t outage_ns)
 {
     if (pace->waiting_ns != 0) {
         pace->waiting_ns += outage_ns;

@@ -25,7 +25,7 @@ int pace_size(const struct pace *pace, int full);
 void pace_wait(struct pace *pace, int64_t now_ns);
 
 // Leaves a time without a connection out of that wait.
-void pace_excuse(struct pace *pace, int64_t outage_ns);
+void pace_exclude_outage(struct pace *pace, int64_t outage_ns);
 
 // Counts a message of the open batch, or opens one. `is_taken`: by the connection.
 void pace_send(struct pace *pace, bool is_taken, int64_t now_ns);

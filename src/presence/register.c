@@ -276,8 +276,8 @@ void register_set_row(struct name_register *names, struct register_entry *entry,
         entry->ended_ns = now.ns;
     }
     if (!absences_end_alike(&entry->row, row)) {
-        entry->learned = now;
-        entry->saw_leave = false;
+        entry->absence_learned = now;
+        entry->has_made_leave = false;
     }
     names->counts[entry->row.state]--;
     names->counts[row->state]++;
@@ -310,10 +310,10 @@ struct register_entry *register_restore(struct name_register *names, const char 
     return entry;
 }
 
-void register_excuse(struct observation *observed, int64_t full_ns, int64_t outage_ns)
+void register_grant_grace(struct observation *observed, int64_t full_ns, int64_t outage_ns)
 {
     // The limit lets an agent with an unsteady connection still report the dead.
-    bool has_grace = observed->graces < REGISTER_GRACES_MAX;
+    bool has_grace = observed->missed_timeouts < REGISTER_MISSED_TIMEOUTS_MAX;
     if (observed->deadline_ns == REGISTER_NEVER) {
         observed->deadline_ns = full_ns;
     } else if (has_grace) {
@@ -322,7 +322,7 @@ void register_excuse(struct observation *observed, int64_t full_ns, int64_t outa
         observed->deadline_ns += outage_ns;
     }
     if (has_grace) {
-        observed->graces++;
+        observed->missed_timeouts++;
     }
 }
 
@@ -331,7 +331,7 @@ bool observation_has_due_time(const struct observation *observed)
     if (observed->state != NAME_ASLEEP || observed->deadline_ns == REGISTER_NEVER) {
         return false;
     }
-    return observed->graces == 0 && observed->reason == NAME_EXPIRED;
+    return observed->missed_timeouts == 0 && observed->reason == NAME_EXPIRED;
 }
 
 // --- Debts ---------------------------------------------------------------------------------------
@@ -370,15 +370,15 @@ struct register_entry *register_next_pending(struct name_register *names, enum p
 
 // --- Words ---------------------------------------------------------------------------------------
 
-static const char *const state_words[NAME_STATES] = {"unknown", "online", "asleep", "offline",
+static const char *const state_texts[NAME_STATES] = {"unknown", "online", "asleep", "offline",
                                                      "forgotten"};
-static const char *const reason_words[NAME_REASONS] = {"new",     "returned", "left",     "lost",
+static const char *const reason_texts[NAME_REASONS] = {"new",     "returned", "left",     "lost",
                                                        "expired", "deaf",     "unhealthy"};
 
-static int find_word(const char *const *words, int count, const char *text)
+static int find_text(const char *const *texts, int count, const char *text)
 {
     for (int i = 0; i < count; i++) {
-        if (strcmp(words[i], text) == 0) {
+        if (strcmp(texts[i], text) == 0) {
             return i;
         }
     }
@@ -387,20 +387,20 @@ static int find_word(const char *const *words, int count, const char *text)
 
 const char *name_state_text(enum name_state state)
 {
-    return state_words[state];
+    return state_texts[state];
 }
 
 const char *name_reason_text(enum name_reason reason)
 {
-    return reason_words[reason];
+    return reason_texts[reason];
 }
 
 int name_state_parse(const char *text)
 {
-    return find_word(state_words, NAME_STATES, text);
+    return find_text(state_texts, NAME_STATES, text);
 }
 
 int name_reason_parse(const char *text)
 {
-    return find_word(reason_words, NAME_REASONS, text);
+    return find_text(reason_texts, NAME_REASONS, text);
 }

@@ -20,7 +20,7 @@ enum {
     REGISTER_NAME_BYTES = 65,
     REGISTER_KEY_FLAGS = 15, // the bits of a key that are zero, and free for flags
     REGISTER_STALL_GAPS = 4, // an agent that has not run or heard for this long was interrupted
-    REGISTER_GRACES_MAX = 2,
+    REGISTER_MISSED_TIMEOUTS_MAX = 2,
     REGISTER_STEP_MS = 10000, // a larger jump of the wall clock is a step
     REGISTER_SLACK_PARTS = 8, // a grace covers a sleep that is longer than the last by this part
 };
@@ -101,10 +101,10 @@ enum agent_trait {
 struct register_row {
     int64_t serial;         // grows with each change
     int64_t expired_serial; // of the row that a member's leave or an unheard expiry has ended; or 0
-    int64_t known_ms;       // the time of a station's last event
+    int64_t event_ms;       // the time of a station's last event
     int64_t since_ms, seen_ms;
-    uint32_t session; // random for each event of a station, as a part of its identifier
-    uint32_t for_s;   // the time from `seen_ms` to the next report or the return; 0: no limit
+    uint32_t event_nonce; // random for each event of a station, as a part of its identifier
+    uint32_t for_s;       // the time from `seen_ms` to the next report or the return; 0: no limit
     enum name_state state;
     enum name_reason reason;
     struct absence absences[ROW_ABSENCES]; // the newest first
@@ -125,15 +125,15 @@ struct observation {
     uint32_t session, for_s;
     uint32_t slept_s; // the length of a station's last sleep
     enum name_state state;
-    enum name_reason reason;  // of the last change, or of the leave at `deadline_ns`
-    enum name_state word;     // what a station has last said of itself; unknown: as `state`
+    enum name_reason reason;        // of the last change, or of the leave at `deadline_ns`
+    enum name_state reported_state; // what a station has last said of itself; unknown: as `state`
     int64_t began_ns;         // a station's will, or else its last report; 0: unknown (rule R17)
     int64_t returned_ns;      // its first report for the join that is not in the row yet; 0: none
     struct station_ages ages; // in that report
-    uint16_t source;     // the subscription whose messages keep its timeout from ending; 0: unknown
-    uint8_t graces;      // full timeouts since the name last showed itself
-    bool follows_report; // no interruption lies between its last report and its will
-    bool is_present;     // a member of the engine, or a station heard since the interruption
+    uint16_t source; // the subscription whose messages keep its timeout from ending; 0: unknown
+    uint8_t missed_timeouts; // full timeouts since the name last showed itself
+    bool follows_report;     // no interruption lies between its last report and its will
+    bool is_present;         // a member of the engine, or a station heard since the interruption
 };
 
 // What an agent has yet to do about a name.
@@ -148,11 +148,11 @@ enum pending_work {
 enum { PENDING_KINDS = PENDING_EVENT + 1 };
 
 struct register_entry {
-    uint64_t key;                 // 0: the entry is unused
-    uint64_t version;             // the register's `version` at the last change of `row`
-    int64_t ended_ns;             // when `row` became offline or forgotten
-    int64_t stated_ns;            // when this agent last changed or wrote the state topic; 0: never
-    struct register_time learned; // when this process got the row's last absence
+    uint64_t key;             // 0: the entry is unused
+    uint64_t version;         // the register's `version` at the last change of `row`
+    int64_t ended_ns;         // when `row` became offline or forgotten
+    int64_t state_written_ns; // when this agent last changed or wrote the state topic; 0: never
+    struct register_time absence_learned; // when this process got the row's last absence
     struct register_row row;
     struct observation observed;
     union {
@@ -174,7 +174,7 @@ struct register_entry {
         } member;
         struct {
             int64_t replaced_ns;  // when `old_session` last gave way to another
-            int64_t ousted_ns;    // when `previous_session` gave way while it was online; or 0
+            int64_t displaced_ns; // when `previous_session` gave way while it was online; or 0
             int64_t suspected_ns; // when a replaced session first reported again
             int64_t duplicate_ns; // two devices may be using the name until this time
             int64_t replay_ns;    // until then, a bridge may be repeating its retained messages
@@ -188,15 +188,15 @@ struct register_entry {
             uint8_t returns;           // of replaced sessions since `suspected_ns`; saturates
             bool was_heard;            // by this process
             bool has_new_tags;         // its row and its state topic lack them
-            bool is_witnessed;         // this agent has published its event since taking over
+            bool has_published_event;  // this agent has published its event since taking over
             bool is_unverified;        // rule R16: the row is not announced yet
             bool may_lack_join;        // rule R16: the topic may have a leave that the row lacks
         } station;
     };
-    char *details;      // for the caller
-    uint32_t next;      // the next entry of the bucket or of the unused ones, from 1
-    bool is_state_held; // see state_topics_hold()
-    bool saw_leave;     // this process has made that absence's leave, at `learned`
+    char *details;       // for the caller
+    uint32_t next;       // the next entry of the bucket or of the unused ones, from 1
+    bool is_state_held;  // see state_topics_hold()
+    bool has_made_leave; // this process has made that absence's leave, at `absence_learned`
     char name[REGISTER_NAME_BYTES];
 };
 
@@ -291,7 +291,7 @@ void register_note_dropped(struct name_register *names, const struct register_en
 
 // Gives a name a full timeout, which ends at `full_ns`, after this agent could not hear for
 // `outage_ns`. A name that has had two without showing itself only gets the outage back.
-void register_excuse(struct observation *observed, int64_t full_ns, int64_t outage_ns);
+void register_grant_grace(struct observation *observed, int64_t full_ns, int64_t outage_ns);
 
 // Whether a sleeper's deadline still follows from its own announcement.
 bool observation_has_due_time(const struct observation *observed);

@@ -21,20 +21,20 @@ void absence_begin(struct register_entry *entry, enum name_reason reason, struct
 {
     if (!entry->row.absences[0].is_open) {
         push(&entry->row, reason, at.ms);
-        entry->learned = at;
-        entry->saw_leave = true;
+        entry->absence_learned = at;
+        entry->has_made_leave = true;
     }
 }
 
 // Rule R18. Returns 0 if the time since the leave is unknown.
 static int64_t measure_ms(const struct register_entry *entry, struct register_time at)
 {
-    const int64_t steady_ms = (at.ns - entry->learned.ns) / NS_PER_MS;
-    if (entry->saw_leave) {
-        return MAX(steady_ms, 1);
+    const int64_t monotonic_ms = (at.ns - entry->absence_learned.ns) / NS_PER_MS;
+    if (entry->has_made_leave) {
+        return MAX(monotonic_ms, 1);
     }
     // The wall clock has stepped since this process learned of the leave.
-    if (time_distance(at.ms - entry->learned.ms, steady_ms) > REGISTER_STEP_MS) {
+    if (time_distance(at.ms - entry->absence_learned.ms, monotonic_ms) > REGISTER_STEP_MS) {
         return 0;
     }
     // Agents have run for longer than the wall clock says.
@@ -98,7 +98,7 @@ static void follow_join(struct register_row *row, bool is_next)
     struct absence *absence = &row->absences[0];
     // A station's sleeping and waking change `since_ms`.
     const int64_t joined_ms =
-        row->known_ms != 0 ? MIN(row->known_ms, row->since_ms) : row->since_ms;
+        row->event_ms != 0 ? MIN(row->event_ms, row->since_ms) : row->since_ms;
     const int64_t missing_ms = joined_ms - absence->left_ms;
     const bool is_explained = row->absent_s != 0 && missing_ms <= (row->absent_s + 1LL) * MS_PER_S;
     absence->is_open = false;

@@ -5,54 +5,57 @@
 
 #include <sys/param.h>
 
-enum { STALE_PROMISES = 4 }; // longer than a full timeout
+enum { STALE_INTERVALS = 4 }; // longer than a full timeout
 
 static int64_t span_ms(int64_t span_ns)
 {
-    return MIN(MAX(span_ns, 0) / NS_PER_MS + 1, MEMO_SPAN_MAX_MS);
+    return MIN(MAX(span_ns, 0) / NS_PER_MS + 1, SHARED_TIMEOUT_MAX_MS);
 }
 
-struct register_memo memo_of(const struct name_register *names, const struct register_entry *entry,
-                             struct register_time now)
+struct shared_timeout shared_timeout_of(const struct name_register *names,
+                                        const struct register_entry *entry,
+                                        struct register_time now)
 {
     if (!name_is_joined(entry->row.state)) {
-        return (struct register_memo){.age_ms = span_ms(now.ns - entry->ended_ns)};
+        return (struct shared_timeout){.age_ms = span_ms(now.ns - entry->ended_ns)};
     }
-    struct register_memo memo = {.observed = entry->observed};
+    struct shared_timeout timeout = {.observed = entry->observed};
     // A leave that is not on the topic yet counts as pending.
-    if (!name_is_joined(memo.observed.state)) {
-        memo.observed.state = entry->row.state;
-        memo.observed.deadline_ns = names->heard_ns;
+    if (!name_is_joined(timeout.observed.state)) {
+        timeout.observed.state = entry->row.state;
+        timeout.observed.deadline_ns = names->heard_ns;
     }
-    if (memo.observed.deadline_ns != REGISTER_NEVER) {
-        memo.heard_ms = MAX(now.ms - (now.ns - names->heard_ns) / NS_PER_MS, 0);
-        memo.left_ms = span_ms(memo.observed.deadline_ns - names->heard_ns);
+    if (timeout.observed.deadline_ns != REGISTER_NEVER) {
+        timeout.heard_ms = MAX(now.ms - (now.ns - names->heard_ns) / NS_PER_MS, 0);
+        timeout.left_ms = span_ms(timeout.observed.deadline_ns - names->heard_ns);
     }
-    if (memo.left_ms != 0 && memo.observed.began_ns != 0) {
-        memo.silent_ms = span_ms(names->heard_ns - memo.observed.began_ns);
+    if (timeout.left_ms != 0 && timeout.observed.began_ns != 0) {
+        timeout.silent_ms = span_ms(names->heard_ns - timeout.observed.began_ns);
     }
-    memo.observed.deadline_ns = memo.observed.began_ns = memo.observed.returned_ns = 0;
-    memo.observed.ages = (struct station_ages){0};
-    memo.observed.follows_report = false;
-    memo.observed.is_present = false;
-    return memo;
+    timeout.observed.deadline_ns = timeout.observed.began_ns = timeout.observed.returned_ns = 0;
+    timeout.observed.ages = (struct station_ages){0};
+    timeout.observed.follows_report = false;
+    timeout.observed.is_present = false;
+    return timeout;
 }
 
-struct observation memo_resume(const struct register_memo *memo, int64_t now_ns)
+struct observation shared_timeout_resume(const struct shared_timeout *timeout, int64_t now_ns)
 {
-    struct observation observed = memo->observed;
-    observed.deadline_ns = memo->left_ms != 0 ? now_ns + memo->left_ms * NS_PER_MS : REGISTER_NEVER;
-    observed.began_ns = memo->silent_ms != 0 ? now_ns - memo->silent_ms * NS_PER_MS : 0;
+    struct observation observed = timeout->observed;
+    observed.deadline_ns =
+        timeout->left_ms != 0 ? now_ns + timeout->left_ms * NS_PER_MS : REGISTER_NEVER;
+    observed.began_ns = timeout->silent_ms != 0 ? now_ns - timeout->silent_ms * NS_PER_MS : 0;
     return observed;
 }
 
-static bool has_observation(const struct register_entry *entry, const struct register_memo *memo)
+static bool has_observation(const struct register_entry *entry,
+                            const struct shared_timeout *timeout)
 {
-    return name_is_joined(entry->row.state) && name_is_joined(memo->observed.state);
+    return name_is_joined(entry->row.state) && name_is_joined(timeout->observed.state);
 }
 
 // A name that is online shows itself without a change that would be stored.
-static void forget_sighting(struct observation *observed)
+static void forget_last_seen(struct observation *observed)
 {
     if (observed->state == NAME_ONLINE) {
         observed->seen_ms = 0;
@@ -60,73 +63,76 @@ static void forget_sighting(struct observation *observed)
     observed->session = 0;
 }
 
-void memo_restore_member(struct register_entry *entry, const struct register_memo *memo,
-                         bool was_orderly, struct register_time now)
+void shared_timeout_restore_member(struct register_entry *entry,
+                                   const struct shared_timeout *timeout, bool was_orderly,
+                                   struct register_time now)
 {
-    entry->ended_ns = now.ns - memo->age_ms * NS_PER_MS;
-    if (was_orderly && has_observation(entry, memo)) {
-        entry->observed = memo_resume(memo, now.ns);
+    entry->ended_ns = now.ns - timeout->age_ms * NS_PER_MS;
+    if (was_orderly && has_observation(entry, timeout)) {
+        entry->observed = shared_timeout_resume(timeout, now.ns);
         entry->observed.reason = NAME_EXPIRED;
     } else {
-        forget_sighting(&entry->observed);
+        forget_last_seen(&entry->observed);
     }
 }
 
 // Lets the timeout run through the time in which the agent was down. Returns false if it has ended
 // meanwhile, or the clock has gone back. A wrong clock thus causes a grace, and no leave.
-static bool keep_due_time(struct observation *observed, const struct register_memo *memo,
+static bool keep_due_time(struct observation *observed, const struct shared_timeout *timeout,
                           struct register_time now)
 {
-    const int64_t down_ms = now.ms - memo->heard_ms;
-    if (down_ms < 0 || down_ms >= memo->left_ms) {
+    const int64_t down_ms = now.ms - timeout->heard_ms;
+    if (down_ms < 0 || down_ms >= timeout->left_ms) {
         return false;
     }
     observed->deadline_ns -= down_ms * NS_PER_MS;
     return true;
 }
 
-static void restore_after_crash(struct observation *observed, const struct register_memo *memo,
+static void restore_after_crash(struct observation *observed, const struct shared_timeout *timeout,
                                 struct register_time now)
 {
-    forget_sighting(observed);
+    forget_last_seen(observed);
     // The name may have returned after a pending will.
     if (observed->reason != NAME_EXPIRED) {
         observed->reason = NAME_EXPIRED;
-        observed->word = NAME_UNKNOWN;
-        observed->graces = 0;
+        observed->reported_state = NAME_UNKNOWN;
+        observed->missed_timeouts = 0;
     }
     // Only a name without a further grace would have been stored at its next report.
-    if (observed->graces < REGISTER_GRACES_MAX) {
+    if (observed->missed_timeouts < REGISTER_MISSED_TIMEOUTS_MAX) {
         observed->deadline_ns = REGISTER_NEVER;
     } else {
-        keep_due_time(observed, memo, now);
+        keep_due_time(observed, timeout, now);
     }
 }
 
-void memo_restore_station(struct register_entry *entry, const struct register_memo *memo,
-                          bool was_orderly, struct register_time now)
+void shared_timeout_restore_station(struct register_entry *entry,
+                                    const struct shared_timeout *timeout, bool was_orderly,
+                                    struct register_time now)
 {
     struct observation *observed = &entry->observed;
-    entry->ended_ns = now.ns - memo->age_ms * NS_PER_MS;
-    if (!has_observation(entry, memo)) {
-        forget_sighting(observed);
+    entry->ended_ns = now.ns - timeout->age_ms * NS_PER_MS;
+    if (!has_observation(entry, timeout)) {
+        forget_last_seen(observed);
         return;
     }
-    *observed = memo_resume(memo, now.ns);
+    *observed = shared_timeout_resume(timeout, now.ns);
     // Rule R17: a crash may have lost a later report, and a long stop may hide a step of the clock.
-    const int64_t down_ms = now.ms - memo->heard_ms;
-    if (!was_orderly || down_ms < 0 || down_ms >= memo->left_ms) {
+    const int64_t down_ms = now.ms - timeout->heard_ms;
+    if (!was_orderly || down_ms < 0 || down_ms >= timeout->left_ms) {
         observed->began_ns = 0;
     } else if (observed->began_ns != 0) {
         observed->began_ns -= down_ms * NS_PER_MS;
     }
     // After a long absence, or from a backup, the name's earlier silence says nothing.
-    if (down_ms > STALE_PROMISES * MS_PER_S * MAX(observed->for_s, observed->slept_s)) {
-        observed->graces = MIN(observed->graces, REGISTER_GRACES_MAX - 1);
+    if (down_ms > STALE_INTERVALS * MS_PER_S * MAX(observed->for_s, observed->slept_s)) {
+        observed->missed_timeouts =
+            MIN(observed->missed_timeouts, REGISTER_MISSED_TIMEOUTS_MAX - 1);
     }
     if (!was_orderly) {
-        restore_after_crash(observed, memo, now);
-    } else if (observation_has_due_time(observed) && !keep_due_time(observed, memo, now)) {
+        restore_after_crash(observed, timeout, now);
+    } else if (observation_has_due_time(observed) && !keep_due_time(observed, timeout, now)) {
         observed->deadline_ns = REGISTER_NEVER; // until the grace at the first connection
     }
 }

@@ -6,10 +6,10 @@
 
 #include "register.h"
 
-#define MEMO_SPAN_MAX_MS (INT64_C(1000) * 86400 * 365) // above any timeout and any `forget`
+#define SHARED_TIMEOUT_MAX_MS (INT64_C(1000) * 86400 * 365) // above any timeout and any `forget`
 
 // Zeros stand for a row without a memo.
-struct register_memo {
+struct shared_timeout {
     struct observation observed; // of a joined row; without `is_present` and steady times
     int64_t heard_ms;            // its writer could hear up to this time
     int64_t left_ms;             // of the timeout at that time; 0: there is none
@@ -17,17 +17,20 @@ struct register_memo {
     int64_t age_ms;              // for how long agents have run since an offline name has left
 };
 
-struct register_memo memo_of(const struct name_register *names, const struct register_entry *entry,
-                             struct register_time now);
+struct shared_timeout shared_timeout_of(const struct name_register *names,
+                                        const struct register_entry *entry,
+                                        struct register_time now);
 
 // Returns the observation with a timeout that continues at `now_ns`.
-struct observation memo_resume(const struct register_memo *memo, int64_t now_ns);
+struct observation shared_timeout_resume(const struct shared_timeout *timeout, int64_t now_ns);
 
 // These complete an entry of register_restore(). `was_orderly`: the memo was written at an orderly
 // stop, and so lacks nothing that its writer has heard.
-void memo_restore_member(struct register_entry *entry, const struct register_memo *memo,
-                         bool was_orderly, struct register_time now);
-void memo_restore_station(struct register_entry *entry, const struct register_memo *memo,
-                          bool was_orderly, struct register_time now);
+void shared_timeout_restore_member(struct register_entry *entry,
+                                   const struct shared_timeout *timeout, bool was_orderly,
+                                   struct register_time now);
+void shared_timeout_restore_station(struct register_entry *entry,
+                                    const struct shared_timeout *timeout, bool was_orderly,
+                                    struct register_time now);
 
 #endif

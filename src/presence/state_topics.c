@@ -110,7 +110,7 @@ static void write_some(struct name_register *names, enum pending_work work, int 
         if (is_held || register_awaits_event(names, entry)) {
             continue;
         }
-        entry->stated_ns = now_ns;
+        entry->state_written_ns = now_ns;
         pace_send(pace, true, now_ns);
         if (!names->ops->write_state(names->context, entry)) {
             state_topics_refuse(names, entry, now_ns);

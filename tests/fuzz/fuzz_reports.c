@@ -18,9 +18,9 @@ static bool check_entry(void *context, const struct register_entry *entry)
 {
     char line[ROW_MAX_BYTES];
     struct parsed_row parsed;
-    const struct register_memo memo = {.observed = entry->observed};
+    const struct shared_timeout timeout = {.observed = entry->observed};
     (void)context;
-    bool is_read = register_parse_row(line, register_write_row(entry, &memo, line), &parsed);
+    bool is_read = register_parse_row(line, register_write_row(entry, &timeout, line), &parsed);
     assert(is_read && strcmp(parsed.name, entry->name) == 0);
     assert(parsed.row.serial == entry->row.serial && parsed.row.state == entry->row.state);
     return true;
@@ -123,7 +123,7 @@ static void feed(struct station_publisher *publisher, const char *line, size_t l
         struct register_entry *entry = station_publisher_admit(publisher, parsed.name, &parsed.row);
         header = (struct station_header){.publishes = len % 2 == 0};
         if (entry != NULL) {
-            station_publisher_merge(publisher, entry, &header, &parsed.row, &parsed.memo);
+            station_publisher_merge(publisher, entry, &header, &parsed.row, &parsed.timeout);
         }
     }
     if (register_parse_state(line, len, &parsed.row, parsed.details)) {

@@ -38,7 +38,7 @@ struct packet {
     struct {
         int name;
         struct register_row row;
-        struct register_memo memo;
+        struct shared_timeout timeout;
     } rows[NAMES];
 };
 
@@ -141,7 +141,7 @@ static int send_rows(void *agent, const struct station_header *header,
         packet.rows[i].row = entries[i]->row;
         if (header->is_old) {
             const struct station_register *stations = &((struct agent *)agent)->stations;
-            packet.rows[i].memo = memo_of(&stations->names, entries[i], stations->now);
+            packet.rows[i].timeout = shared_timeout_of(&stations->names, entries[i], stations->now);
         }
     }
     if (transmits(agent, count > 0)) {
@@ -259,7 +259,8 @@ static void read_packet(struct agent *agent)
             const struct register_row *row = &packet->rows[i].row;
             struct register_entry *entry =
                 station_publisher_admit(publisher, names[packet->rows[i].name], row);
-            station_publisher_merge(publisher, entry, &packet->header, row, &packet->rows[i].memo);
+            station_publisher_merge(publisher, entry, &packet->header, row,
+                                    &packet->rows[i].timeout);
         }
         break;
     }

@@ -277,7 +277,8 @@ static void replace_disk(struct agent *agent)
         record->is_lost |= is_alone && (name >= STATIONS || site.denies_reading ||
                                         site.states[name].state == NAME_UNKNOWN);
         // A recent backup may have the name at the end of its last grace.
-        if (agent->disk.lines[name].memo.observed.graces == REGISTER_GRACES_MAX) {
+        if (agent->disk.lines[name].timeout.observed.missed_timeouts ==
+            REGISTER_MISSED_TIMEOUTS_MAX) {
             record->may_leave = true;
             record->is_heard = false;
         }

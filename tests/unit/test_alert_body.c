@@ -300,7 +300,7 @@ TEST(name_in_its_grace_is_unheard)
     add(3, "p", NAME_ONLINE, NULL);
     add(1, "p", NAME_ASLEEP, NULL);
     for (uint32_t i = 1; i < count; i++) {
-        entries[i].observed.graces = 1;
+        entries[i].observed.missed_timeouts = 1;
         entries[i].observed.for_s = entries[i].row.for_s = i == 1 ? 0 : 100;
         entries[i].row.seen_ms = NOW_MS - 99 * MS_PER_S;
     }

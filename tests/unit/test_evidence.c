@@ -119,16 +119,17 @@ static void restart(bool is_orderly)
 {
     struct name_register *names = &agent.stations.names;
     const struct register_row row = agent.memory[0].row;
-    const struct register_memo memo = memo_of(names, agent.memory, now());
+    const struct shared_timeout timeout = shared_timeout_of(names, agent.memory, now());
     agent.now_ns += 10 * NS_PER_S;
     open_agent();
-    memo_restore_station(register_restore(names, "x", &row, now()), &memo, is_orderly, now());
+    shared_timeout_restore_station(register_restore(names, "x", &row, now()), &timeout, is_orderly,
+                                   now());
     station_publisher_connect(&agent.publisher, true);
 }
 
 #define SAY(...) \
     station_register_receive(&agent.stations, "x", &(struct station_message){__VA_ARGS__})
-#define WILL(...) SAY(NAME_OFFLINE, NAME_LOST, .is_last_word = true, __VA_ARGS__)
+#define WILL(...) SAY(NAME_OFFLINE, NAME_LOST, .is_device_will = true, __VA_ARGS__)
 
 static void expect_leave_after(int seconds)
 {
@@ -142,10 +143,10 @@ static void expect_leave_after(int seconds)
 static void receive_old_row(enum name_state state)
 {
     const struct register_row row = {
-        .serial = 2 * now().ms, .known_ms = 2 * now().ms, .state = state, .for_s = 600};
+        .serial = 2 * now().ms, .event_ms = 2 * now().ms, .state = state, .for_s = 600};
     station_publisher_merge(&agent.publisher, station_publisher_admit(&agent.publisher, "x", &row),
                             &(struct station_header){.is_old = true}, &row,
-                            &(struct register_memo){0});
+                            &(struct shared_timeout){0});
 }
 
 FIXTURE(.set_up = set_up, .timeout_s = 60);
@@ -511,9 +512,9 @@ static int count_joins_after_leave(double silent_s)
     struct register_row row = entry->row;
     row.state = NAME_OFFLINE;
     row.reason = NAME_EXPIRED;
-    row.serial = row.known_ms = row.since_ms = now().ms;
+    row.serial = row.event_ms = row.since_ms = now().ms;
     station_publisher_merge(&agent.publisher, entry, &(struct station_header){.publishes = true},
-                            &row, &(struct register_memo){0});
+                            &row, &(struct shared_timeout){0});
     agent.joins = 0;
     station_publisher_connect(&agent.publisher, false);
     station_publisher_connect(&agent.publisher, true);
@@ -680,7 +681,7 @@ TEST(correction_also_waits_while_a_restored_device_stays_silent)
     restore_backup();
     struct register_entry *silent =
         register_restore(&agent.stations.names, "silent", &online, now());
-    memo_restore_station(silent, &(struct register_memo){0}, false, now());
+    shared_timeout_restore_station(silent, &(struct shared_timeout){0}, false, now());
     station_publisher_connect(&agent.publisher, true);
     run(100);
     ck_assert(silent->station.may_lack_join);
@@ -885,10 +886,10 @@ CASE("R7: shared timeout");
 TEST(shared_timeout_is_at_most_a_grace)
 {
     const struct register_row row = {.serial = 1, .state = NAME_ONLINE, .for_s = 110};
-    const struct register_memo memo = {
+    const struct shared_timeout timeout = {
         .observed = {.state = NAME_ONLINE, .reason = NAME_EXPIRED, .for_s = 110},
         .left_ms = DAY_S * MS_PER_S};
     station_publisher_merge(&agent.publisher, station_publisher_admit(&agent.publisher, "x", &row),
-                            &(struct station_header){.is_old = true}, &row, &memo);
+                            &(struct station_header){.is_old = true}, &row, &timeout);
     expect_leave_after(120 + 242 + LEAVE_AFTER_S);
 }

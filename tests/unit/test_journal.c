@@ -169,7 +169,7 @@ static void set(const char *name, enum name_state state, uint32_t for_s)
     row.state = entry->observed.state = state;
     row.for_s = entry->observed.for_s = for_s;
     row.since_ms = now.ms;
-    row.known_ms = is_event ? now.ms : row.known_ms;
+    row.event_ms = is_event ? now.ms : row.event_ms;
     register_set_row(&names, entry, &row, now);
     if (is_event) {
         snprintf(change.name, sizeof change.name, "%s", name);

@@ -72,8 +72,8 @@ TEST(return_has_a_cause_only_if_it_is_certain, .loops = sizeof returns / sizeof 
                      .ages = returns[_i].ages}};
     station_absence_begin(&entry, time_at(200));
     if (returns[_i].was_restarted) {
-        entry.learned = time_at(900);
-        entry.saw_leave = false;
+        entry.absence_learned = time_at(900);
+        entry.has_made_leave = false;
     }
     station_absence_end(
         &entry, (struct register_time){time_at(1000).ns, wall_ms(1000 + returns[_i].jump_s)});
@@ -102,7 +102,7 @@ TEST(wall_clock_that_is_behind_the_counted_time_gives_no_length)
 {
     struct register_entry entry = {
         .ended_ns = time_at(100).ns,
-        .learned = time_at(900),
+        .absence_learned = time_at(900),
         .row = {.state = NAME_OFFLINE, .absences = {{.left_ms = wall_ms(500), .is_open = true}}}};
     absence_end(&entry, time_at(1000));
     ck_assert_int_eq(entry.row.absences[0].joined_ms, wall_ms(1000));

@@ -301,7 +301,7 @@ static void play(const char *story)
             *mark = '\0';
             receive(step, mark + 1, is_retained);
         } else if (*step == '!') {
-            station_register_excuse(&stations, 0, true);
+            station_register_grant_grace(&stations, 0, true);
         } else {
             pass((int)strtol(step, NULL, 10));
         }

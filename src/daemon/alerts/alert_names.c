@@ -163,7 +163,7 @@ static bool is_wavering(const struct name_view *view)
     const struct observation *observed = &view->entry->observed;
     if (view->is_station) {
         // An interruption turns a will into a grace, which does not show that the station runs.
-        if (observed->graces > 0 && observed->word == NAME_OFFLINE) {
+        if (observed->missed_timeouts > 0 && observed->reported_state == NAME_OFFLINE) {
             return true;
         }
         return observed->state == NAME_OFFLINE || observed->reason != NAME_EXPIRED;
@@ -204,7 +204,7 @@ static int64_t absence_end_ms(const struct register_row *row, int index)
         return 0;
     }
     // A station's sleeping and waking change `since_ms`.
-    return row->known_ms != 0 ? MIN(row->known_ms, row->since_ms) : row->since_ms;
+    return row->event_ms != 0 ? MIN(row->event_ms, row->since_ms) : row->since_ms;
 }
 
 static struct alert_sighting sight(const struct alert_survey *survey, const struct name_view *view)
@@ -282,7 +282,7 @@ static bool is_in_grace(const struct alert_survey *survey, const struct name_vie
     if (observed->reason == NAME_LOST && !observed->is_present) {
         return true;
     }
-    return observed->graces > 0;
+    return observed->missed_timeouts > 0;
 }
 
 // Rule AL13.

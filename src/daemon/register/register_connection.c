@@ -116,7 +116,7 @@ int64_t register_write_member_states(struct group_register *self)
     names->is_writer = register_is_writer(self, TRAIT_STATES);
     bool follows = !names->is_writer;
     if (self->has_stations) {
-        follows = station_publisher_is_relieved(&self->stations);
+        follows = station_publisher_has_successor(&self->stations);
     }
     if (follows || !events_link_brokers(self->link).is_up) {
         state_topics_hand_over(names);
@@ -129,7 +129,7 @@ int64_t register_write_member_states(struct group_register *self)
     // Rule R13: a broker that disconnects for a state topic gets the stations' events first.
     bool is_suspect = self->has_stations && names->states.pace.slowness > 0;
     if (names->states.pace.sent > 0 ||
-        (is_suspect && station_publisher_has_news(&self->stations))) {
+        (is_suspect && station_publisher_has_due_events(&self->stations))) {
         return now_ns + PACE_PAUSE_MS * NS_PER_MS;
     }
     member_register_hold_states(&self->members);

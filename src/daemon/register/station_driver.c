@@ -26,7 +26,7 @@ static bool publish(void *context, const struct register_entry *entry)
 {
     struct change change = change_of(context, entry);
     // An event that has waited for the broker has the time of its change, unless it is a repeat.
-    if (entry->row.known_ms == entry->row.since_ms) {
+    if (entry->row.event_ms == entry->row.since_ms) {
         change.time.ms = entry->row.since_ms;
     }
     const struct actor_event event = register_event(context, &change);

@@ -23,11 +23,11 @@ static void strip_forgotten(struct group_register *self, struct register_entry *
 // --- Sending -------------------------------------------------------------------------------------
 
 static size_t write_row(const struct group_register *self, const struct register_entry *entry,
-                        bool has_memo, char line[ROW_MAX_BYTES])
+                        bool has_timeout, char line[ROW_MAX_BYTES])
 {
     const struct station_register *stations = &self->station_register;
-    const struct register_memo memo = memo_of(&stations->names, entry, stations->now);
-    return register_write_row(entry, has_memo ? &memo : NULL, line);
+    const struct shared_timeout timeout = shared_timeout_of(&stations->names, entry, stations->now);
+    return register_write_row(entry, has_timeout ? &timeout : NULL, line);
 }
 
 // A message that is too large for the broker lowers the limit, and is composed again.
@@ -108,7 +108,7 @@ static void on_row(struct group_register *self, const struct station_header *hea
     if (parsed->row.serial >= entry->row.serial && !has_fresh_details) {
         station_input_describe(self, entry, parsed->details);
     }
-    station_publisher_merge(&self->stations, entry, header, &parsed->row, &parsed->memo);
+    station_publisher_merge(&self->stations, entry, header, &parsed->row, &parsed->timeout);
     strip_forgotten(self, entry);
 }
 

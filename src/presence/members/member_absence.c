@@ -14,7 +14,7 @@ static bool is_change_a_join(const struct register_entry *entry)
 static bool may_have_missed_return(const struct member_register *m,
                                    const struct register_entry *entry)
 {
-    if (is_self(m, entry) || entry->learned.ns > m->resumed_ns) {
+    if (is_self(m, entry) || entry->absence_learned.ns > m->resumed_ns) {
         return false;
     }
     return entry->member.changed_ns < m->settled_ns;

@@ -262,8 +262,9 @@ int64_t member_events_run(struct member_register *m)
 // --- Stopping ------------------------------------------------------------------------------------
 
 // Rule T7: whether a stopping agent publishes the sighting, since the others may be stopping too.
-static bool is_last_word(const struct member_register *m, const struct register_entry *entry,
-                         const struct sighting *sighting)
+static bool must_publish_at_stop(const struct member_register *m,
+                                 const struct register_entry *entry,
+                                 const struct sighting *sighting)
 {
     if (sightings_is_covered(entry, sighting)) {
         return false;
@@ -340,7 +341,7 @@ void member_events_stop(struct member_register *m)
         if (entry->row.topic.claim.is_join != each->is_join) {
             presume_delivered(m, entry);
         }
-        if (is_last_word(m, entry, each)) {
+        if (must_publish_at_stop(m, entry, each)) {
             publish_at_stop(m, entry, each);
         }
     }

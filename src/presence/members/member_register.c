@@ -186,7 +186,8 @@ static void on_status(struct member_register *m, struct register_entry *entry,
 
 // --- Interruptions -------------------------------------------------------------------------------
 
-static void excuse(const struct member_register *m, struct register_entry *entry, int64_t outage_ns)
+static void grant_grace(const struct member_register *m, struct register_entry *entry,
+                        int64_t outage_ns)
 {
     struct observation *observed = &entry->observed;
     int64_t full_ns = m->facts.now.ns + m->facts.timeout_ns + m->facts.leave_after_ns;
@@ -201,7 +202,7 @@ static void excuse(const struct member_register *m, struct register_entry *entry
     if (observed->reason == NAME_LOST) {
         observed->reason = NAME_EXPIRED;
     }
-    register_excuse(observed, full_ns + observed->for_s * NS_PER_S, outage_ns);
+    register_grant_grace(observed, full_ns + observed->for_s * NS_PER_S, outage_ns);
 }
 
 // This agent may have missed rows, and the broker may have lost its messages.
@@ -238,7 +239,7 @@ static void check_hearing(struct member_register *m)
     m->settled_ns = now_ns + m->facts.timeout_ns;
     interrupt(m);
     FOR_ENTRIES (entry, &m->names) {
-        excuse(m, entry, outage_ns);
+        grant_grace(m, entry, outage_ns);
     }
 }
 
@@ -259,7 +260,7 @@ static void on_record(struct member_register *m, const char *name)
     if (entry->observed.state == NAME_UNKNOWN) {
         entry->observed.state = NAME_ONLINE;
         entry->observed.reason = NAME_EXPIRED;
-        excuse(m, entry, 0);
+        grant_grace(m, entry, 0);
         return;
     }
     // The link drops the records of the dead. One that outlasts the timeout belongs to a node that
@@ -335,7 +336,7 @@ static void presume_row(struct member_register *m, struct register_entry *entry)
                                            .for_s = entry->row.for_s,
                                            .state = entry->row.state,
                                            .reason = NAME_EXPIRED};
-    excuse(m, entry, 0);
+    grant_grace(m, entry, 0);
 }
 
 // Returns the reason for a leave that corrects the row or the topic.
@@ -535,13 +536,13 @@ void member_register_resume(struct member_register *m)
     FOR_ENTRIES (entry, &m->names) {
         struct register_row *row = &entry->row;
         row->serial = MAX(row->serial, row->since_ms);
-        if (row->topic.count == 0 && row->known_ms != 0 && row->state != NAME_UNKNOWN) {
-            row->topic.made_ms = row->known_ms;
+        if (row->topic.count == 0 && row->event_ms != 0 && row->state != NAME_UNKNOWN) {
+            row->topic.made_ms = row->event_ms;
             row->topic.count = 1;
             row->topic.is_join = name_is_joined(row->state);
             row->topic.is_doubted = row->is_doubted;
         }
-        row->known_ms = 0;
+        row->event_ms = 0;
         row->is_doubted = false;
         topic_mend(&row->topic);
         entry->member.is_remembered = row->topic.made_ms != 0;

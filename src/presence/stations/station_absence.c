@@ -13,17 +13,17 @@ enum {
     ROUNDED_AGE_S = 2,     // such an age is mostly rounding
 };
 
-static const char *const words[] = {"", "rebooted", "restarted", "network"};
+static const char *const texts[] = {"", "rebooted", "restarted", "network"};
 
 const char *absence_cause_text(enum absence_cause cause)
 {
-    return words[cause];
+    return texts[cause];
 }
 
 int absence_cause_parse(const char *text)
 {
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strcmp(text, words[i]) == 0) {
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        if (strcmp(text, texts[i]) == 0) {
             return (int)i;
         }
     }

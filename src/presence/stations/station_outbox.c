@@ -12,9 +12,9 @@ bool station_publisher_is_stuck(const struct station_publisher *p)
     return pace_is_stuck(&p->events.pace, now_of(p)) || pace_is_stuck(&p->rows.pace, now_of(p));
 }
 
-bool station_outbox_gives_way(const struct station_publisher *p)
+bool station_outbox_yields(const struct station_publisher *p)
 {
-    bool has_tried = now_of(p) - p->vacant_ns >= PACE_STUCK_S * NS_PER_S;
+    bool has_tried = now_of(p) - p->takeover_ns >= PACE_STUCK_S * NS_PER_S;
     return has_tried && station_publisher_is_stuck(p);
 }
 
@@ -26,7 +26,7 @@ static int send_message(struct station_publisher *p, struct station_header heade
     header.node = p->self;
     header.number = p->number + 1;
     header.first_serial = p->stations->names.first_serial;
-    header.publishes = p->publishes && !station_outbox_gives_way(p);
+    header.publishes = p->publishes && !station_outbox_yields(p);
     int taken = p->ops->send(p->stations->names.context, &header, entries, count);
     p->number += taken >= 0;
     p->sent_ns = now_of(p);
@@ -123,8 +123,8 @@ static void send_events(struct station_publisher *p)
         }
         bool is_taken = p->ops->publish(names->context, entry);
         // Rule R4: the event may be that of a stored row.
-        if (is_taken && !entry->station.is_witnessed) {
-            entry->station.is_witnessed = true;
+        if (is_taken && !entry->station.has_published_event) {
+            entry->station.has_published_event = true;
             entry->station.resumed_ms = p->stations->now.ms;
         }
         p->events.batch[pace->sent].entry = is_taken ? entry : NULL;
@@ -176,7 +176,7 @@ void station_outbox_settle(struct station_publisher *p)
     for (int i = 0; i < p->events.pace.sent; i++) {
         struct register_entry *entry = p->events.batch[i].entry;
         if (entry != NULL && entry->row.serial == p->events.batch[i].serial) {
-            station_rows_confirm(p, entry);
+            station_rows_acknowledge(p, entry);
         }
     }
     p->events.failures += p->events.pace.refused > 0;
@@ -205,7 +205,7 @@ void station_outbox_lose(struct station_publisher *p)
     pace_lose(&p->stations->names.states.pace, now_of(p));
 }
 
-bool station_publisher_has_news(const struct station_publisher *p)
+bool station_publisher_has_due_events(const struct station_publisher *p)
 {
     if (p->publishes && p->stations->review_ns <= now_of(p)) {
         return true;
@@ -214,8 +214,7 @@ bool station_publisher_has_news(const struct station_publisher *p)
         return has_pending_events(p);
     }
     // If a state may end the connection, even stuck events get the beginning of each new one.
-    return p->stations->names.states.pace.losses > 0 && p->publishes &&
-           !station_outbox_gives_way(p);
+    return p->stations->names.states.pace.losses > 0 && p->publishes && !station_outbox_yields(p);
 }
 
 static bool may_write_states(const struct station_publisher *p)
@@ -224,7 +223,7 @@ static bool may_write_states(const struct station_publisher *p)
     // Where the broker has a limit, a state would use up its quota or end the connection.
     bool has_limit = p->events.pace.slowness > 0 || names->states.pace.slowness > 0;
     if (has_limit || names->pending[PENDING_EVENT] >= STATION_BATCH_MAX) {
-        return !station_publisher_has_news(p);
+        return !station_publisher_has_due_events(p);
     }
     return true;
 }

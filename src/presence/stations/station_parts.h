@@ -17,7 +17,7 @@ static inline int64_t now_of(const struct station_publisher *p)
 void station_rows_review(struct station_publisher *p);
 
 // Notes that the broker has the row's event.
-void station_rows_confirm(struct station_publisher *p, struct register_entry *entry);
+void station_rows_acknowledge(struct station_publisher *p, struct register_entry *entry);
 
 // Publishes the name's present state as a new event.
 void station_rows_repeat(struct station_publisher *p, struct register_entry *entry);
@@ -33,7 +33,7 @@ void station_recovery_run(struct station_publisher *p);
 // --- station_outbox.c ---
 
 // Whether this agent publishes, but asks the others to take over (rule R14).
-bool station_outbox_gives_way(const struct station_publisher *p);
+bool station_outbox_yields(const struct station_publisher *p);
 
 void station_outbox_heartbeat(struct station_publisher *p);
 

@@ -7,18 +7,18 @@
 #include <sys/param.h>
 
 enum {
-    VACANCY_GAPS = 3,
-    HANDICAP_GAPS = 2, // in addition, for an agent that could not publish
+    TAKEOVER_GAPS = 3,
+    STUCK_EXTRA_GAPS = 2, // in addition, for an agent that could not publish
 };
 
 // --- Who publishes -------------------------------------------------------------------------------
 
-static void step_back(struct station_publisher *p)
+static void step_down(struct station_publisher *p)
 {
     p->publishes = p->stations->names.is_writer = false;
-    p->vacant_ns = now_of(p) + VACANCY_GAPS * p->gap_ns;
-    if (p->peers_met > 0 && station_publisher_is_stuck(p)) {
-        p->vacant_ns += HANDICAP_GAPS * p->gap_ns;
+    p->takeover_ns = now_of(p) + TAKEOVER_GAPS * p->gap_ns;
+    if (p->peers_seen > 0 && station_publisher_is_stuck(p)) {
+        p->takeover_ns += STUCK_EXTRA_GAPS * p->gap_ns;
     }
 }
 
@@ -27,7 +27,7 @@ static bool may_take_over(const struct station_publisher *p)
     if (p->publishes || !p->is_hearing || p->progress != STATIONS_CAUGHT_UP) {
         return false;
     }
-    return p->stations->names.heard_ns >= p->vacant_ns;
+    return p->stations->names.heard_ns >= p->takeover_ns;
 }
 
 static void take_over(struct station_publisher *p)
@@ -39,10 +39,10 @@ static void take_over(struct station_publisher *p)
     }
     p->publishes = names->is_writer = true;
     p->follows = false;
-    p->vacant_ns = now_of(p);
+    p->takeover_ns = now_of(p);
     p->pause_ns = now_of(p) + p->gap_ns / 2; // a rival with a lower name may be taking over too
     FOR_ENTRIES (entry, names) {
-        entry->station.is_witnessed = false;
+        entry->station.has_published_event = false;
         station_register_note(p->stations, entry);
     }
     station_outbox_heartbeat(p);
@@ -72,7 +72,7 @@ static void set_progress(struct station_publisher *p, enum station_progress prog
 
 void station_publisher_catch_up(struct station_publisher *p)
 {
-    step_back(p);
+    step_down(p);
     set_progress(p, STATIONS_AWAIT_ROWS);
     p->follows = false;
     p->is_request_pending = true;
@@ -95,11 +95,11 @@ static void advance(struct station_publisher *p)
     }
 }
 
-static void excuse_paces(struct station_publisher *p, int64_t span_ns)
+static void exclude_from_paces(struct station_publisher *p, int64_t span_ns)
 {
-    pace_excuse(&p->rows.pace, span_ns);
-    pace_excuse(&p->events.pace, span_ns);
-    pace_excuse(&p->stations->names.states.pace, span_ns);
+    pace_exclude_outage(&p->rows.pace, span_ns);
+    pace_exclude_outage(&p->events.pace, span_ns);
+    pace_exclude_outage(&p->stations->names.states.pace, span_ns);
 }
 
 void station_publisher_connect(struct station_publisher *p, bool is_up)
@@ -113,17 +113,17 @@ void station_publisher_connect(struct station_publisher *p, bool is_up)
     if (p->is_connected) {
         p->lost_ns = now_of(p);
     } else if (is_up) {
-        excuse_paces(p, now_of(p) - p->lost_ns);
+        exclude_from_paces(p, now_of(p) - p->lost_ns);
     }
     p->is_connected = is_up;
     p->is_hearing = p->has_heard = false;
-    p->traced_ns = 0;
+    p->tracked_probe_ns = 0;
     station_outbox_lose(p);
-    step_back(p);
+    step_down(p);
     if (is_up) {
         p->connected_ns = now_of(p);
         p->probed_ns = now_of(p) - p->gap_ns;
-        station_register_excuse(p->stations, now_of(p) - names->heard_ns, true);
+        station_register_grant_grace(p->stations, now_of(p) - names->heard_ns, true);
         state_topics_repeat_all(names, now_of(p));
         names->heard_ns = now_of(p);
     }
@@ -145,7 +145,7 @@ static bool is_stalled(const struct station_publisher *p)
 static void note_backlog(struct station_publisher *p)
 {
     if (p->is_behind && !is_stalled(p)) {
-        excuse_paces(p, now_of(p) - MAX(p->ran_ns, p->connected_ns));
+        exclude_from_paces(p, now_of(p) - MAX(p->ran_ns, p->connected_ns));
         p->busy_ns = now_of(p);
     }
     p->ran_ns = now_of(p);
@@ -155,10 +155,10 @@ static void note_backlog(struct station_publisher *p)
 // stall or backlog. At other times, a lost probe may only show a quota on what this agent sends.
 static bool shows_loss(const struct station_publisher *p, int64_t sent_ns)
 {
-    if (p->traced_ns == 0 || sent_ns <= p->traced_ns) {
+    if (p->tracked_probe_ns == 0 || sent_ns <= p->tracked_probe_ns) {
         return false;
     }
-    return is_stalled(p) || p->busy_ns >= p->traced_ns;
+    return is_stalled(p) || p->busy_ns >= p->tracked_probe_ns;
 }
 
 void station_publisher_echo(struct station_publisher *p, int64_t sent_ns)
@@ -172,20 +172,20 @@ void station_publisher_echo(struct station_publisher *p, int64_t sent_ns)
     // Rule R1: silence counts only while this agent can hear, and a will only if no later report
     // was lost. After a mere stall, reports that are newer than the probe may still be unread.
     if (has_missed) {
-        station_register_excuse(p->stations, now_of(p) - names->heard_ns, true);
+        station_register_grant_grace(p->stations, now_of(p) - names->heard_ns, true);
         sent_ns = now_of(p);
     } else if (was_stalled) {
-        station_register_excuse(p->stations, stall_ns(p), false);
+        station_register_grant_grace(p->stations, stall_ns(p), false);
         p->busy_ns = now_of(p);
     }
     // Another agent may have published meanwhile, or may know less than this one.
     if (!p->has_heard || (was_stalled && has_missed)) {
         station_publisher_catch_up(p);
     } else if (was_stalled) {
-        step_back(p);
+        step_down(p);
     }
-    if (sent_ns >= p->traced_ns) {
-        p->traced_ns = 0;
+    if (sent_ns >= p->tracked_probe_ns) {
+        p->tracked_probe_ns = 0;
     }
     p->is_hearing = p->has_heard = true;
     p->has_missed = false;
@@ -205,15 +205,15 @@ static bool note_number(struct station_publisher *p, const struct station_header
             return has_skipped;
         }
     }
-    const unsigned oldest = p->peers_met++ % STATION_PEERS_MAX;
+    const unsigned oldest = p->peers_seen++ % STATION_PEERS_MAX;
     p->peers[oldest].key = key;
     p->peers[oldest].number = header->number;
     return false;
 }
 
-bool station_publisher_is_relieved(const struct station_publisher *p)
+bool station_publisher_has_successor(const struct station_publisher *p)
 {
-    return p->follows && p->followed_ns >= p->relieved_ns;
+    return p->follows && p->followed_ns >= p->successor_stable_ns;
 }
 
 void station_publisher_receive(struct station_publisher *p, const struct station_header *header)
@@ -226,7 +226,7 @@ void station_publisher_receive(struct station_publisher *p, const struct station
     }
     // Do not take over with only a part of the rows.
     if (header->shares && !p->publishes) {
-        step_back(p);
+        step_down(p);
         p->progress_ns = now_of(p);
     }
     if (!header->publishes) {
@@ -234,19 +234,19 @@ void station_publisher_receive(struct station_publisher *p, const struct station
     }
     // Of two publishers, the lower name stays. Each may have missed rows of the other.
     if (p->publishes) {
-        if (strcmp(p->self, header->node) < 0 && !station_outbox_gives_way(p)) {
+        if (strcmp(p->self, header->node) < 0 && !station_outbox_yields(p)) {
             return;
         }
         p->is_request_pending = true;
         share_all(p);
     }
-    if (!p->follows || now_of(p) - p->followed_ns > VACANCY_GAPS * p->gap_ns) {
-        p->relieved_ns = now_of(p) + PACE_STUCK_S * NS_PER_S;
+    if (!p->follows || now_of(p) - p->followed_ns > TAKEOVER_GAPS * p->gap_ns) {
+        p->successor_stable_ns = now_of(p) + PACE_STUCK_S * NS_PER_S;
     }
-    step_back(p);
+    step_down(p);
     p->follows = true;
     p->followed_ns = now_of(p);
-    if (station_publisher_is_relieved(p)) {
+    if (station_publisher_has_successor(p)) {
         state_topics_hand_over(names);
     }
 }
@@ -302,8 +302,8 @@ void station_publisher_run(struct station_publisher *p)
     note_backlog(p);
     if (now_ns >= probe_ns(p)) {
         p->probed_ns = now_ns;
-        if (p->traced_ns == 0) {
-            p->traced_ns = now_ns;
+        if (p->tracked_probe_ns == 0) {
+            p->tracked_probe_ns = now_ns;
         }
         p->ops->probe(p->stations->names.context, now_ns);
     }
@@ -313,7 +313,7 @@ void station_publisher_run(struct station_publisher *p)
     // An agent that does not receive the reports must not publish.
     if (is_stalled(p)) {
         p->is_hearing = false;
-        step_back(p);
+        step_down(p);
     }
     if (!p->is_hearing) {
         return;
@@ -335,7 +335,7 @@ void station_publisher_run(struct station_publisher *p)
     if (p->publishes && now_ns >= p->sent_ns + p->gap_ns) {
         station_outbox_heartbeat(p);
     }
-    if (p->publishes && now_ns >= MAX(p->cleaned_ns, p->vacant_ns) + p->gap_ns) {
+    if (p->publishes && now_ns >= MAX(p->cleaned_ns, p->takeover_ns) + p->gap_ns) {
         drop_old(p);
     }
 }

@@ -62,24 +62,24 @@ struct station_publisher {
 
     bool is_connected;
     int64_t connected_ns, lost_ns, probed_ns;
-    int64_t traced_ns; // the one probe whose loss would be noticed; 0: none is on its way
-    int64_t busy_ns;   // up to this time, a backlog or a past stall explains why probes are late
-    int64_t ran_ns;    // the last station_publisher_run()
-    bool has_heard;    // on this connection
-    bool is_hearing;   // probes return, and have done so without a long pause
+    int64_t tracked_probe_ns; // the one probe whose loss would be noticed; 0: none is on its way
+    int64_t busy_ns; // up to this time, a backlog or a past stall explains why probes are late
+    int64_t ran_ns;  // the last station_publisher_run()
+    bool has_heard;  // on this connection
+    bool is_hearing; // probes return, and have done so without a long pause
     enum station_progress progress;
     int64_t progress_ns; // when the last message of that step came
 
     bool publishes;
-    bool follows;        // another agent has published since the last interruption
-    int64_t followed_ns; // its last message
-    int64_t relieved_ns; // when it will have kept the post for PACE_STUCK_S
-    int64_t vacant_ns;   // when this agent takes over, or has done so
-    int64_t pause_ns;    // it changes and sends no rows before this time
-    int64_t sent_ns;     // when it last sent a message
-    int64_t cleaned_ns;  // when it last dropped old names
-    int64_t number;      // of its last message
-    unsigned peers_met;
+    bool follows;                // another agent has published since the last interruption
+    int64_t followed_ns;         // its last message
+    int64_t successor_stable_ns; // when it will have kept the post for PACE_STUCK_S
+    int64_t takeover_ns;         // when this agent takes over, or has done so
+    int64_t pause_ns;            // it changes and sends no rows before this time
+    int64_t sent_ns;             // when it last sent a message
+    int64_t cleaned_ns;          // when it last dropped old names
+    int64_t number;              // of its last message
+    unsigned peers_seen;
     struct {
         uint64_t key;
         int64_t number; // of the agent's last message
@@ -127,7 +127,7 @@ struct register_entry *station_publisher_admit(struct station_publisher *publish
                                                const char *name, const struct register_row *row);
 void station_publisher_merge(struct station_publisher *publisher, struct register_entry *entry,
                              const struct station_header *header, const struct register_row *row,
-                             const struct register_memo *memo);
+                             const struct shared_timeout *timeout);
 
 // Handles a retained state topic. One of release 0.6.0 has the serial 0, and no `for_s`.
 void station_publisher_read(struct station_publisher *publisher, const char *name,
@@ -144,10 +144,10 @@ bool station_publisher_is_stuck(const struct station_publisher *publisher);
 
 // Whether another agent has published for so long that it would report stuck state topics itself.
 // Agents whose connections end at a state topic take turns sooner than that.
-bool station_publisher_is_relieved(const struct station_publisher *publisher);
+bool station_publisher_has_successor(const struct station_publisher *publisher);
 
 // Whether events are about to be published, and so go before state topics (rule R13).
-bool station_publisher_has_news(const struct station_publisher *publisher);
+bool station_publisher_has_due_events(const struct station_publisher *publisher);
 
 // Makes all agents forget a station: one that is offline, or that no timeout would end.
 bool station_may_be_forgotten(const struct register_entry *entry);

@@ -76,7 +76,8 @@ static int64_t grace_ns(const struct station_register *s, const struct observati
 }
 
 // Rule R7: a sleeper that cannot have woken yet has sent nothing that this agent could miss.
-static bool is_sound_asleep(const struct station_register *s, const struct observation *observed)
+static bool is_certainly_asleep(const struct station_register *s,
+                                const struct observation *observed)
 {
     if (!observation_has_due_time(observed)) {
         return false;
@@ -85,7 +86,7 @@ static bool is_sound_asleep(const struct station_register *s, const struct obser
     return s->now.ns < due_ns - observed->for_s * NS_PER_S / EARLY_PARTS;
 }
 
-static void excuse(struct station_register *s, struct register_entry *entry, int64_t outage_ns)
+static void grant_grace(struct station_register *s, struct register_entry *entry, int64_t outage_ns)
 {
     struct observation *observed = &entry->observed;
     observed->is_present = false;
@@ -97,7 +98,7 @@ static void excuse(struct station_register *s, struct register_entry *entry, int
     if (observed->for_s == 0 && !has_will(observed)) {
         return;
     }
-    if (is_sound_asleep(s, observed)) {
+    if (is_certainly_asleep(s, observed)) {
         return;
     }
     // A stopping broker sends the wills of living stations.
@@ -108,7 +109,7 @@ static void excuse(struct station_register *s, struct register_entry *entry, int
     if (observation_has_due_time(observed)) {
         observed->deadline_ns += observed->for_s * NS_PER_S;
     }
-    register_excuse(observed, grace_ns(s, observed), outage_ns);
+    register_grant_grace(observed, grace_ns(s, observed), outage_ns);
     register_touch(&s->names, entry);
 }
 
@@ -137,7 +138,7 @@ static bool needs_event(const struct register_entry *entry)
     }
     // Retained telemetry starts a timeout, but is too weak for a join.
     if (!name_is_joined(row->state)) {
-        return observed->seen_ms != 0 || name_is_joined(observed->word);
+        return observed->seen_ms != 0 || name_is_joined(observed->reported_state);
     }
     // A name that is merely presumed to be there settles a doubt by its report or its silence.
     return row->is_doubted && !has_will(observed) &&
@@ -175,7 +176,7 @@ int64_t station_change_ns(const struct name_register *names, const struct regist
         return name_is_joined(entry->observed.state) ? entry->station.replay_ns : 0;
     }
     if (needs_update(entry)) {
-        return entry->stated_ns + QUIET_S * NS_PER_S; // rule R10
+        return entry->state_written_ns + QUIET_S * NS_PER_S; // rule R10
     }
     return REGISTER_NEVER;
 }
@@ -211,7 +212,7 @@ static bool may_have_missed_return(const struct station_register *s,
     if (!report->is_later) {
         return false;
     }
-    if (entry->saw_leave && entry->learned.ns > s->resumed_ns) {
+    if (entry->has_made_leave && entry->absence_learned.ns > s->resumed_ns) {
         return false;
     }
     // A station with regular reports would have shown itself by that time.
@@ -247,7 +248,7 @@ static void note_return(const struct station_register *s, struct register_entry 
 static bool is_regular_sleep(const struct station_register *s, const struct register_entry *entry)
 {
     const struct register_row *row = &entry->row;
-    const bool has_slept = entry->observed.slept_s != 0 || row->since_ms > row->known_ms;
+    const bool has_slept = entry->observed.slept_s != 0 || row->since_ms > row->event_ms;
     if (has_slept || row->state != NAME_ONLINE) {
         return true;
     }
@@ -268,7 +269,7 @@ static void on_report(struct station_register *s, struct register_entry *entry,
                                      .slept_s = old.slept_s,
                                      .state = report->state,
                                      .reason = NAME_EXPIRED,
-                                     .word = old.word,
+                                     .reported_state = old.reported_state,
                                      .began_ns = s->now.ns,
                                      .source = report->source,
                                      .is_present = true};
@@ -281,7 +282,7 @@ static void on_report(struct station_register *s, struct register_entry *entry,
         observed->slept_s = observed->for_s;
     }
     if (!report->is_telemetry) {
-        observed->word = report->state;
+        observed->reported_state = report->state;
         entry->station.replay_ns = 0;
     }
     observed->deadline_ns = expiry_ns(s, observed, s->now.ns);
@@ -291,7 +292,8 @@ static void on_report(struct station_register *s, struct register_entry *entry,
         observed->deadline_ns = s->now.ns + silence_ns(observed->for_s) + s->leave_after_ns;
     }
     // The store must learn that the name has shown itself, or may be silent for longer.
-    if (old.graces > 0 || observed->for_s > old.for_s || observed->slept_s != old.slept_s) {
+    if (old.missed_timeouts > 0 || observed->for_s > old.for_s ||
+        observed->slept_s != old.slept_s) {
         register_touch(&s->names, entry);
     }
 }
@@ -341,8 +343,8 @@ static void on_will(const struct station_register *s, struct observation *observ
     if (will->reason != NAME_LOST) {
         observed->seen_ms = s->now.ms;
     }
-    observed->word = NAME_OFFLINE;
-    observed->graces = 0; // the station has been connected
+    observed->reported_state = NAME_OFFLINE;
+    observed->missed_timeouts = 0; // the station has been connected
     observed->deadline_ns = MIN(observed->deadline_ns, deadline_ns);
 }
 
@@ -366,7 +368,7 @@ static bool absorbs_replay(const struct station_register *s, struct register_ent
     }
     // The device may have died while the bridge was down. If it has merely replaced its connection,
     // it will say its word of life, as it did before.
-    if (message->is_last_word && name_is_joined(observed->word)) {
+    if (message->is_device_will && name_is_joined(observed->reported_state)) {
         entry->station.replay_ns = s->now.ns + REPLAY_MS * NS_PER_MS;
     }
     if (!is_will || !is_near || name_is_joined(entry->row.state)) {
@@ -407,7 +409,7 @@ static bool take_fresh(struct station_register *s, struct register_entry *entry,
     station_sessions_end(s, entry, message);
     if (!accepts_will(s, entry, message)) {
         // A row may yet show that the name was online, and the will is then its last word.
-        entry->station.retained = message->is_last_word ? NAME_OFFLINE : NAME_UNKNOWN;
+        entry->station.retained = message->is_device_will ? NAME_OFFLINE : NAME_UNKNOWN;
         return false;
     }
     on_will(s, observed, message);
@@ -425,46 +427,48 @@ static void start_timeout(struct station_register *s, struct register_entry *ent
     observed->source = message->source;
     if (name_is_joined(observed->state) && !has_will(observed)) {
         observed->deadline_ns = REGISTER_NEVER;
-        excuse(s, entry, 0);
+        grant_grace(s, entry, 0);
     }
 }
 
 // Whether a retained word is all that can be known of the name, and differs from its last one.
-static bool is_new_word(const struct register_entry *entry, enum name_state word)
+static bool is_new_reported_state(const struct register_entry *entry,
+                                  enum name_state reported_state)
 {
     const struct observation *observed = &entry->observed;
-    if (word == NAME_UNKNOWN || observed->for_s != 0) {
+    if (reported_state == NAME_UNKNOWN || observed->for_s != 0) {
         return false;
     }
     if (entry->row.state == NAME_FORGOTTEN || observed->state == NAME_FORGOTTEN) {
         return false;
     }
     if (observed->state == NAME_OFFLINE) {
-        return has_will(observed) && name_is_joined(word);
+        return has_will(observed) && name_is_joined(reported_state);
     }
-    return word != (observed->word != NAME_UNKNOWN ? observed->word : observed->state);
+    return reported_state !=
+           (observed->reported_state != NAME_UNKNOWN ? observed->reported_state : observed->state);
 }
 
-static void weigh_word(struct station_register *s, struct register_entry *entry)
+static void apply_retained_state(struct station_register *s, struct register_entry *entry)
 {
     struct observation *observed = &entry->observed;
-    const enum name_state word = entry->station.retained;
+    const enum name_state reported_state = entry->station.retained;
     // Having heard the same will before an interruption must not delay the leave.
     const bool is_will_pending = name_is_joined(observed->state) && has_will(observed);
-    if (is_will_pending && word == NAME_OFFLINE && observed->for_s == 0) {
+    if (is_will_pending && reported_state == NAME_OFFLINE && observed->for_s == 0) {
         observed->deadline_ns = MIN(observed->deadline_ns, old_will_ns(s));
     }
-    if (!is_new_word(entry, word)) {
+    if (!is_new_reported_state(entry, reported_state)) {
         return;
     }
-    observed->word = word;
-    observed->graces = 0;
+    observed->reported_state = reported_state;
+    observed->missed_timeouts = 0;
     observed->began_ns = 0;
-    if (word == NAME_OFFLINE) {
+    if (reported_state == NAME_OFFLINE) {
         observed->reason = NAME_LOST;
         observed->deadline_ns = old_will_ns(s);
     } else {
-        observed->state = word;
+        observed->state = reported_state;
         observed->reason = NAME_EXPIRED;
         observed->deadline_ns = REGISTER_NEVER;
     }
@@ -479,7 +483,7 @@ static void introduce(struct register_entry *entry, const struct station_message
         end_observation(observed);
         observed->reason = message->reason;
     } else if (!message->is_telemetry && observed->state != NAME_OFFLINE) {
-        observed->state = observed->word = message->state;
+        observed->state = observed->reported_state = message->state;
     }
 }
 
@@ -509,14 +513,14 @@ static bool take_old(struct station_register *s, struct register_entry *entry,
     if (entry->row.state == NAME_UNKNOWN && observed->seen_ms == 0) {
         introduce(entry, message);
     }
-    weigh_word(s, entry);
+    apply_retained_state(s, entry);
     return entry->row.state != NAME_FORGOTTEN;
 }
 
 static bool may_introduce(const struct station_message *message)
 {
     if (message->state == NAME_OFFLINE) {
-        return message->is_last_word;
+        return message->is_device_will;
     }
     // Neither a join nor a leave could follow from this.
     if (message->is_old && message->is_telemetry && message->for_s == 0) {
@@ -575,13 +579,13 @@ static bool outweighs_row(const struct station_register *s, const struct registe
 
 // Continues the other agent's timeout, or starts a full one. Neither shortens this agent's own.
 static void presume(struct station_register *s, struct register_entry *entry,
-                    const struct register_memo *memo)
+                    const struct shared_timeout *timeout)
 {
     struct observation *observed = &entry->observed;
     const struct observation own = *observed;
     const struct register_row *row = &entry->row;
-    if (name_is_joined(memo->observed.state)) {
-        *observed = memo_resume(memo, s->now.ns);
+    if (name_is_joined(timeout->observed.state)) {
+        *observed = shared_timeout_resume(timeout, s->now.ns);
         // The timeout of an agent that has just thawed includes its freeze.
         if (observed->deadline_ns != REGISTER_NEVER) {
             observed->deadline_ns = MIN(observed->deadline_ns, grace_ns(s, observed));
@@ -598,7 +602,7 @@ static void presume(struct station_register *s, struct register_entry *entry,
             observed->seen_ms = row->seen_ms;
             observed->slept_s = row->for_s;
         }
-        excuse(s, entry, 0);
+        grant_grace(s, entry, 0);
     }
     if (own.deadline_ns != REGISTER_NEVER) {
         observed->deadline_ns = MAX(observed->deadline_ns, own.deadline_ns);
@@ -606,15 +610,15 @@ static void presume(struct station_register *s, struct register_entry *entry,
 }
 
 void station_register_follow(struct station_register *s, struct register_entry *entry,
-                             const struct register_memo *memo, bool is_old)
+                             const struct shared_timeout *timeout, bool is_old)
 {
     struct observation *observed = &entry->observed;
-    entry->ended_ns = s->now.ns - memo->age_ms * NS_PER_MS;
+    entry->ended_ns = s->now.ns - timeout->age_ms * NS_PER_MS;
     if (outweighs_row(s, entry, is_old)) {
         return;
     }
     if (name_is_joined(entry->row.state)) {
-        presume(s, entry, memo);
+        presume(s, entry, timeout);
     } else {
         end_observation(observed);
         observed->reason = entry->row.reason;
@@ -624,7 +628,7 @@ void station_register_follow(struct station_register *s, struct register_entry *
     }
     // Retained messages arrive before the rows with which they must be compared.
     if (is_old || name_is_joined(entry->row.state)) {
-        weigh_word(s, entry);
+        apply_retained_state(s, entry);
     }
     station_register_note(s, entry);
 }
@@ -638,7 +642,7 @@ static void expire(const struct station_register *s, struct observation *observe
         return;
     }
     // Rule R15: silence does not count without the subscription, whose return gives a grace.
-    observed->graces = REGISTER_GRACES_MAX - 1;
+    observed->missed_timeouts = REGISTER_MISSED_TIMEOUTS_MAX - 1;
     observed->began_ns = 0;
     observed->deadline_ns = grace_ns(s, observed);
 }
@@ -701,7 +705,7 @@ static void interrupt(struct station_register *s, struct register_entry *entry, 
         observed->deadline_ns = s->now.ns - outage_ns;
     }
     if (name_is_joined(observed->state)) {
-        excuse(s, entry, outage_ns);
+        grant_grace(s, entry, outage_ns);
     }
     observed->is_present = false;
     entry->station.retained = NAME_UNKNOWN;
@@ -724,7 +728,7 @@ static void delay_will(const struct station_register *s, struct observation *obs
     }
 }
 
-void station_register_excuse(struct station_register *s, int64_t outage_ns, bool doubts_wills)
+void station_register_grant_grace(struct station_register *s, int64_t outage_ns, bool doubts_wills)
 {
     if (doubts_wills) {
         s->resumed_ns = s->now.ns;

@@ -15,12 +15,12 @@ struct station_message {
     uint32_t session;        // a hash; 0: none
     uint32_t for_s;          // 0: the message stands until the next one
     struct station_ages ages;
-    uint16_t source;    // identifies the subscription; 0: unknown
-    bool is_old;        // it was retained, and so may be of any age
-    bool is_last_word;  // a watched device's will, which also counts for an unknown name
-    bool is_telemetry;  // a sign of life, as opposed to a word that names the device's state
-    bool is_later;      // a report that its connection may have sent after others (rule R18)
-    bool keeps_timeout; // without `for_s`, it keeps the timeout that the name has
+    uint16_t source;     // identifies the subscription; 0: unknown
+    bool is_old;         // it was retained, and so may be of any age
+    bool is_device_will; // a watched device's will, which also counts for an unknown name
+    bool is_telemetry;   // a sign of life, as opposed to a word that names the device's state
+    bool is_later;       // a report that its connection may have sent after others (rule R18)
+    bool keeps_timeout;  // without `for_s`, it keeps the timeout that the name has
 };
 
 // Initialize with zeros and `names`, and restore the stored rows.
@@ -47,7 +47,7 @@ struct register_entry *station_register_receive(struct station_register *station
 
 // Weighs a row that has come from another agent or from a state topic against the observation.
 void station_register_follow(struct station_register *stations, struct register_entry *entry,
-                             const struct register_memo *memo, bool is_old);
+                             const struct shared_timeout *timeout, bool is_old);
 
 // Ends the observations whose deadline is not after `names.heard_ns`.
 void station_register_expire(struct station_register *stations);
@@ -55,8 +55,8 @@ void station_register_expire(struct station_register *stations);
 // Gives all names time to report, after this agent has missed reports for `outage_ns`.
 // `doubts_wills`: the broker may have been stopping, or a report that cancels a will may be lost.
 // Otherwise the time of a pending will has only stood still.
-void station_register_excuse(struct station_register *stations, int64_t outage_ns,
-                             bool doubts_wills);
+void station_register_grant_grace(struct station_register *stations, int64_t outage_ns,
+                                  bool doubts_wills);
 
 // The same for the names of one source, whose subscription was missing for `outage_ns`.
 void station_register_resume(struct station_register *stations, uint16_t source, int64_t outage_ns);

@@ -14,14 +14,14 @@ static int64_t event_serial(const struct register_row *row)
     if (row->is_event_pending || !name_is_joined(row->state)) {
         return row->serial;
     }
-    return MAX(row->since_ms, row->seen_ms) > row->known_ms ? row->known_ms : row->serial;
+    return MAX(row->since_ms, row->seen_ms) > row->event_ms ? row->event_ms : row->serial;
 }
 
 uint64_t station_event_id(const struct register_entry *entry)
 {
     uint64_t id = splitmix_mix(entry->key ^ splitmix_mix((uint64_t)event_serial(&entry->row)));
     return splitmix_mix(id ^
-                        ((uint64_t)entry->row.session << 1 | name_is_joined(entry->row.state)));
+                        ((uint64_t)entry->row.event_nonce << 1 | name_is_joined(entry->row.state)));
 }
 
 static bool is_event(enum name_state old, enum name_state state)
@@ -87,14 +87,14 @@ static int64_t serial_after(const struct station_publisher *p, int64_t serial)
 static void begin_event(struct station_publisher *p, struct register_row *row)
 {
     row->is_event_pending = true;
-    row->known_ms = MAX(p->stations->now.ms, MIN(row->known_ms + 1, REGISTER_TIME_MAX_MS));
+    row->event_ms = MAX(p->stations->now.ms, MIN(row->event_ms + 1, REGISTER_TIME_MAX_MS));
     // Rule R8: a restored file and a wrong clock can bring a serial back, but not a random number.
     p->seed += SPLITMIX_GAMMA;
-    row->session = (uint32_t)splitmix_mix(p->seed);
+    row->event_nonce = (uint32_t)splitmix_mix(p->seed);
 }
 
 // Returns whether the observation ends an absence.
-static bool record_absence(const struct station_publisher *p, struct register_entry *entry)
+static bool update_absence(const struct station_publisher *p, struct register_entry *entry)
 {
     const bool was_open = entry->row.absences[0].is_open;
     if (name_is_joined(entry->observed.state)) {
@@ -111,7 +111,7 @@ static bool record_absence(const struct station_publisher *p, struct register_en
 static void adopt_observation(struct station_publisher *p, struct register_entry *entry)
 {
     const struct observation *observed = &entry->observed;
-    const bool is_return = record_absence(p, entry);
+    const bool is_return = update_absence(p, entry);
     const struct register_row old = entry->row;
     struct register_row row = old;
     bool is_new = old.state == NAME_UNKNOWN || old.state == NAME_FORGOTTEN;
@@ -138,9 +138,9 @@ static void adopt_observation(struct station_publisher *p, struct register_entry
         if (name_is_joined(row.state)) {
             row.reason = is_new ? NAME_NEW : NAME_RETURNED;
         }
-        entry->station.is_witnessed = true;
+        entry->station.has_published_event = true;
     }
-    entry->stated_ns = now_of(p);
+    entry->state_written_ns = now_of(p);
     entry->station.has_new_tags = false;
     change_row(p, entry, &row);
 }
@@ -175,7 +175,7 @@ void station_rows_repeat(struct station_publisher *p, struct register_entry *ent
     adopt_observation(p, entry);
 }
 
-void station_rows_confirm(struct station_publisher *p, struct register_entry *entry)
+void station_rows_acknowledge(struct station_publisher *p, struct register_entry *entry)
 {
     struct register_row row = entry->row;
     row.is_event_pending = false;
@@ -206,8 +206,8 @@ static bool have_diverged(const struct register_row *lower, const struct registe
     if (lower->serial == higher->serial) {
         return lower->state != higher->state;
     }
-    if (lower->known_ms != higher->known_ms) {
-        return lower->known_ms > higher->known_ms;
+    if (lower->event_ms != higher->event_ms) {
+        return lower->event_ms > higher->event_ms;
     }
     return name_is_joined(lower->state) != name_is_joined(higher->state);
 }
@@ -230,7 +230,7 @@ static bool has_missed_removal(const struct register_row *lower, const struct re
 static struct register_row merged(const struct register_row *own, const struct register_row *other,
                                   bool is_old)
 {
-    bool is_later = other->serial == own->serial && other->known_ms > own->known_ms;
+    bool is_later = other->serial == own->serial && other->event_ms > own->event_ms;
     const struct register_row *higher = other->serial > own->serial || is_later ? other : own;
     const struct register_row *lower = higher == own ? other : own;
     struct register_row row = *higher;
@@ -238,12 +238,12 @@ static struct register_row merged(const struct register_row *own, const struct r
     if (lower->state == NAME_UNKNOWN) {
         return row;
     }
-    row.known_ms = MAX(own->known_ms, other->known_ms);
+    row.event_ms = MAX(own->event_ms, other->event_ms);
     row.is_doubted |= have_diverged(lower, higher);
     if (own->serial == other->serial) {
         row.is_doubted |= lower->is_doubted;
         // One agent's acknowledgement of an event is enough.
-        if (lower->known_ms == higher->known_ms && !lower->is_event_pending) {
+        if (lower->event_ms == higher->event_ms && !lower->is_event_pending) {
             row.is_event_pending = false;
         }
     }
@@ -255,10 +255,11 @@ static struct register_row merged(const struct register_row *own, const struct r
 }
 
 // Rule R4: an old row does not undo what the publisher has witnessed, whatever clock has dated it.
-static bool contradicts_witness(const struct station_publisher *p,
-                                const struct register_entry *entry, const struct register_row *row)
+static bool contradicts_own_event(const struct station_publisher *p,
+                                  const struct register_entry *entry,
+                                  const struct register_row *row)
 {
-    if (!p->publishes || !entry->station.is_witnessed) {
+    if (!p->publishes || !entry->station.has_published_event) {
         return false;
     }
     // Any agent may remove a name.
@@ -272,7 +273,7 @@ static bool contradicts_witness(const struct station_publisher *p,
 // newer `row`. The rows do not show this, because a stored event keeps its time.
 static bool has_published_after(const struct register_entry *entry, const struct register_row *row)
 {
-    if (row->known_ms >= entry->station.resumed_ms) {
+    if (row->event_ms >= entry->station.resumed_ms) {
         return false;
     }
     return name_is_joined(row->state) != name_is_joined(entry->row.state);
@@ -284,7 +285,7 @@ static void overrule(struct station_publisher *p, struct register_entry *entry,
 {
     struct register_row own = entry->row;
     own.serial = serial_after(p, row->serial);
-    own.known_ms = row->known_ms;
+    own.event_ms = row->event_ms;
     begin_event(p, &own);
     change_row(p, entry, &own);
 }
@@ -305,7 +306,7 @@ struct register_entry *station_publisher_admit(struct station_publisher *p, cons
 
 void station_publisher_merge(struct station_publisher *p, struct register_entry *entry,
                              const struct station_header *header, const struct register_row *other,
-                             const struct register_memo *memo)
+                             const struct shared_timeout *timeout)
 {
     struct name_register *names = &p->stations->names;
     const bool is_old = header->is_old || !header->publishes;
@@ -316,14 +317,14 @@ void station_publisher_merge(struct station_publisher *p, struct register_entry 
         entry->station.resumed_ms = 0;
         register_mark_pending(names, entry, PENDING_SHARE);
     }
-    if (is_old && contradicts_witness(p, entry, &row)) {
+    if (is_old && contradicts_own_event(p, entry, &row)) {
         overrule(p, entry, &row);
     } else if (row.serial != old.serial || row.state != old.state) {
         set_row(p, entry, &row);
         entry->station.has_new_tags &= is_old; // the publisher has heard them too
-        station_register_follow(p->stations, entry, memo, is_old);
+        station_register_follow(p->stations, entry, timeout, is_old);
         register_mark_pending(names, entry, p->publishes ? PENDING_STATE : PENDING_STATE_REPEAT);
-    } else if (row.is_doubted != old.is_doubted || row.known_ms != old.known_ms ||
+    } else if (row.is_doubted != old.is_doubted || row.event_ms != old.event_ms ||
                row.is_event_pending != old.is_event_pending) {
         set_row(p, entry, &row);
         register_mark_pending(names, entry, PENDING_STATE_REPEAT);
@@ -354,7 +355,7 @@ static bool complete_state(const struct register_entry *entry, struct register_r
 void station_publisher_read(struct station_publisher *p, const char *name,
                             const struct register_row *state)
 {
-    static const struct register_memo no_memo;
+    static const struct shared_timeout no_timeout;
     struct name_register *names = &p->stations->names;
     struct register_entry *entry = register_find(names, name);
     struct register_row row = *state;
@@ -382,7 +383,7 @@ void station_publisher_read(struct station_publisher *p, const char *name,
         return;
     }
     entry = register_add(names, name);
-    row.known_ms = MAX(row.since_ms, MIN(entry->row.known_ms + 1, REGISTER_TIME_MAX_MS));
+    row.event_ms = MAX(row.since_ms, MIN(entry->row.event_ms + 1, REGISTER_TIME_MAX_MS));
     absences_merge(&row, &entry->row, false);
     // Rule R16: a broker that has crashed has older states than the hooks.
     if (p->is_new && entry->row.state == NAME_UNKNOWN) {
@@ -390,7 +391,7 @@ void station_publisher_read(struct station_publisher *p, const char *name,
         entry->station.is_unverified = true;
     }
     set_row(p, entry, &row);
-    station_register_follow(p->stations, entry, &no_memo, true);
+    station_register_follow(p->stations, entry, &no_timeout, true);
     register_mark_pending(names, entry, PENDING_SHARE);
     if (state->serial != 0) {
         register_clear_pending(names, entry, PENDING_STATE_REPEAT);

@@ -6,8 +6,8 @@
 #include <sys/param.h>
 
 enum {
-    LATE_WILL_S = 5,   // a late report's will follows it within this time
-    CLONE_RETURNS = 3, // of replaced sessions; one late report explains two
+    LATE_WILL_S = 5,       // a late report's will follows it within this time
+    DUPLICATE_RETURNS = 3, // of replaced sessions; one late report explains two
 };
 
 bool station_is_duplicate(const struct register_entry *entry, int64_t now_ns)
@@ -36,16 +36,16 @@ void station_sessions_check(struct station_register *s, struct register_entry *e
             entry->station.suspected_ns = s->now.ns;
             entry->station.returns = 0;
         }
-        if (entry->station.returns < CLONE_RETURNS) {
+        if (entry->station.returns < DUPLICATE_RETURNS) {
             entry->station.returns++;
         }
         entry->station.duplicate_ns = s->now.ns + span_ns;
         s->duplicate_ns = MAX(s->duplicate_ns, entry->station.duplicate_ns);
     }
     entry->station.previous_session = observed->session;
-    entry->station.ousted_ns = 0;
+    entry->station.displaced_ns = 0;
     if (observed->is_present && observed->state == NAME_ONLINE) {
-        entry->station.ousted_ns = s->now.ns;
+        entry->station.displaced_ns = s->now.ns;
     }
     if (report->session == entry->station.old_session) {
         entry->station.old_session = 0;
@@ -64,7 +64,7 @@ void station_sessions_end(const struct station_register *s, struct register_entr
     struct observation *observed = &entry->observed;
     const uint32_t session = will->session;
     const bool is_suspected =
-        s->now.ns < entry->station.duplicate_ns && entry->station.returns < CLONE_RETURNS;
+        s->now.ns < entry->station.duplicate_ns && entry->station.returns < DUPLICATE_RETURNS;
     if (session == entry->station.old_session) {
         entry->station.old_session = 0;
     }
@@ -72,8 +72,8 @@ void station_sessions_end(const struct station_register *s, struct register_entr
         return;
     }
     // This agent may never have heard the earlier connection before.
-    const bool is_prompt = will->reason == NAME_LOST && entry->station.ousted_ns != 0 &&
-                           s->now.ns < entry->station.ousted_ns + LATE_WILL_S * NS_PER_S;
+    const bool is_prompt = will->reason == NAME_LOST && entry->station.displaced_ns != 0 &&
+                           s->now.ns < entry->station.displaced_ns + LATE_WILL_S * NS_PER_S;
     if (session == observed->session && (is_suspected || is_prompt)) {
         observed->session = entry->station.previous_session;
     } else if (session != entry->station.previous_session) {

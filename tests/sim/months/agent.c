@@ -77,7 +77,7 @@ static void store(struct agent *agent, bool is_snapshot)
                 continue;
             }
             agent->disk.lines[name].row = entry->row;
-            agent->disk.lines[name].memo = memo_of(table, entry, time_of(agent));
+            agent->disk.lines[name].timeout = shared_timeout_of(table, entry, time_of(agent));
         }
         agent->stored_versions[kind] = table->version;
         agent->snapshot_ns = MIN(agent->snapshot_ns, site.now_ns + HOUR_NS);
@@ -95,8 +95,8 @@ static void load(struct agent *agent)
             struct register_entry *entry =
                 register_restore(table_of(agent, name < STATIONS), site_names[name],
                                  &disk->lines[name].row, time_of(agent));
-            (name < STATIONS ? memo_restore_station : memo_restore_member)(
-                entry, &disk->lines[name].memo, disk->was_orderly, time_of(agent));
+            (name < STATIONS ? shared_timeout_restore_station : shared_timeout_restore_member)(
+                entry, &disk->lines[name].timeout, disk->was_orderly, time_of(agent));
             agent->marks[name] = flush_mark(entry);
             absences_judge(agent, entry);
         }
@@ -146,12 +146,12 @@ static int send_rows(void *agent, const struct station_header *header,
     }
     broker_broadcast((struct packet){HEADER, .header = *header}, agent);
     for (int i = 0; i < count; i++) {
-        const struct register_memo memo =
-            header->is_old ? memo_of(table_of(agent, true), entries[i], time_of(agent))
-                           : (struct register_memo){0};
-        broker_broadcast(
-            (struct packet){ROW, number_of(entries[i]->name), .row = entries[i]->row, .memo = memo},
-            agent);
+        const struct shared_timeout timeout =
+            header->is_old ? shared_timeout_of(table_of(agent, true), entries[i], time_of(agent))
+                           : (struct shared_timeout){0};
+        broker_broadcast((struct packet){ROW, number_of(entries[i]->name), .row = entries[i]->row,
+                                         .timeout = timeout},
+                         agent);
     }
     return count;
 }
@@ -435,7 +435,7 @@ static void on_packet(struct agent *agent, const struct packet *packet)
         break;
     case ROW:
         station_publisher_merge(stations, station_publisher_admit(stations, name, &packet->row),
-                                &agent->header, &packet->row, &packet->memo);
+                                &agent->header, &packet->row, &packet->timeout);
         break;
     case STATE:
         station_publisher_read(stations, name, &packet->row);
@@ -564,6 +564,6 @@ void agent_skip(struct agent *agent, int64_t span_ns)
     agent->stations.probed_ns += span_ns;
     agent->stations.followed_ns += span_ns;
     agent->stations.sent_ns += span_ns;
-    agent->stations.vacant_ns += agent->stations.publishes ? 0 : span_ns;
+    agent->stations.takeover_ns += agent->stations.publishes ? 0 : span_ns;
     agent->members.stepped_ns += span_ns;
 }

@@ -78,7 +78,7 @@ struct station_message word_of(int name, enum name_state word)
                                     .session = site.devices[name].session,
                                     .for_s = promise_s(name),
                                     .source = is_watched(name) ? WATCH_SOURCE : REPORTS_SOURCE,
-                                    .is_last_word = is_watched(name) && word == NAME_OFFLINE};
+                                    .is_device_will = is_watched(name) && word == NAME_OFFLINE};
 }
 
 static void send_will(int name)

@@ -35,7 +35,7 @@ struct packet {
         struct station_header header;
         struct {
             struct register_row row;
-            struct register_memo memo;
+            struct shared_timeout timeout;
         };
         enum topic topic;
         enum name_reason reason;
@@ -50,7 +50,7 @@ struct disk {
     bool was_orderly, is_copy;
     struct {
         struct register_row row;
-        struct register_memo memo;
+        struct shared_timeout timeout;
     } lines[NAMES];
 };
 

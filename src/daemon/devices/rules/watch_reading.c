@@ -139,7 +139,7 @@ static struct station_message message_of(const struct watched *w, struct origin 
         .state = w->word, .for_s = w->watch->every_s, .is_old = w->is_retained};
     if (w->word == NAME_OFFLINE && !w->watch->ignores_wills) {
         message.reason = NAME_LOST;
-        message.is_last_word = true;
+        message.is_device_will = true;
     } else if (w->word != NAME_FORGOTTEN) {
         // The register would take `every` for a time of return, and tolerate no lost message.
         const bool is_asleep = w->word == NAME_ASLEEP && w->watch->every_s == 0;

@@ -28,8 +28,8 @@ static size_t write_row(const struct register_store *store, const struct registe
                         char line[ROW_MAX_BYTES])
 {
     const struct register_time now = {clock_boottime_ns(), clock_realtime_ms()};
-    const struct register_memo memo = memo_of(store->names, entry, now);
-    return register_write_row(entry, &memo, line);
+    const struct shared_timeout timeout = shared_timeout_of(store->names, entry, now);
+    return register_write_row(entry, &timeout, line);
 }
 
 // --- Memory --------------------------------------------------------------------------------------

@@ -64,38 +64,39 @@ static int get_word(const json_t *object, const char *key, int (*parse)(const ch
     return parsed >= 0 ? parsed : otherwise;
 }
 
-static void add_memo(struct extras *extras, const struct register_row *row,
-                     const struct register_memo *memo)
+static void add_timeout(struct extras *extras, const struct register_row *row,
+                        const struct shared_timeout *timeout)
 {
-    const struct observation *observed = &memo->observed;
-    add_number(extras, "age", memo->age_ms, 0);
+    const struct observation *observed = &timeout->observed;
+    add_number(extras, "age", timeout->age_ms, 0);
     if (!name_is_joined(observed->state)) {
         return;
     }
     add_number(extras, "seen", observed->seen_ms, -1); // shows that there is an observation
     add_word(extras, "state", name_state_text(observed->state), name_state_text(row->state));
-    add_word(extras, "word", name_state_text(observed->word), name_state_text(observed->state));
+    add_word(extras, "word", name_state_text(observed->reported_state),
+             name_state_text(observed->state));
     add_word(extras, "reason", name_reason_text(observed->reason), name_reason_text(NAME_EXPIRED));
     add_number(extras, "for", observed->for_s, row->for_s);
     add_number(extras, "slept", observed->slept_s, 0);
     add_number(extras, "session", observed->session, 0);
     add_number(extras, "source", observed->source, 0);
-    add_number(extras, "graces", observed->graces, 0);
-    add_number(extras, "at", memo->heard_ms, 0);
-    add_number(extras, "left", memo->left_ms, 0);
-    add_number(extras, "silent", memo->silent_ms, 0);
+    add_number(extras, "graces", observed->missed_timeouts, 0);
+    add_number(extras, "at", timeout->heard_ms, 0);
+    add_number(extras, "left", timeout->left_ms, 0);
+    add_number(extras, "silent", timeout->silent_ms, 0);
 }
 
-static struct register_memo get_memo(const json_t *extras, const struct register_row *row)
+static struct shared_timeout get_timeout(const json_t *extras, const struct register_row *row)
 {
-    struct register_memo memo = {.age_ms = get_number(extras, "age", MEMO_SPAN_MAX_MS, 0)};
-    struct observation *observed = &memo.observed;
+    struct shared_timeout timeout = {.age_ms = get_number(extras, "age", SHARED_TIMEOUT_MAX_MS, 0)};
+    struct observation *observed = &timeout.observed;
     if (json_object_get(extras, "seen") == NULL) {
-        return memo;
+        return timeout;
     }
     observed->seen_ms = get_number(extras, "seen", REGISTER_TIME_MAX_MS, 0);
     observed->state = (enum name_state)get_word(extras, "state", name_state_parse, (int)row->state);
-    observed->word =
+    observed->reported_state =
         (enum name_state)get_word(extras, "word", name_state_parse, (int)observed->state);
     observed->reason =
         (enum name_reason)get_word(extras, "reason", name_reason_parse, NAME_EXPIRED);
@@ -103,11 +104,12 @@ static struct register_memo get_memo(const json_t *extras, const struct register
     observed->slept_s = (uint32_t)get_number(extras, "slept", STATION_FOR_MAX_S, 0);
     observed->session = (uint32_t)get_number(extras, "session", UINT32_MAX, 0);
     observed->source = (uint16_t)get_number(extras, "source", UINT16_MAX, 0);
-    observed->graces = (uint8_t)get_number(extras, "graces", REGISTER_GRACES_MAX, 0);
-    memo.heard_ms = get_number(extras, "at", REGISTER_TIME_MAX_MS, 0);
-    memo.left_ms = get_number(extras, "left", MEMO_SPAN_MAX_MS, 0);
-    memo.silent_ms = get_number(extras, "silent", MEMO_SPAN_MAX_MS, 0);
-    return memo;
+    observed->missed_timeouts =
+        (uint8_t)get_number(extras, "graces", REGISTER_MISSED_TIMEOUTS_MAX, 0);
+    timeout.heard_ms = get_number(extras, "at", REGISTER_TIME_MAX_MS, 0);
+    timeout.left_ms = get_number(extras, "left", SHARED_TIMEOUT_MAX_MS, 0);
+    timeout.silent_ms = get_number(extras, "silent", SHARED_TIMEOUT_MAX_MS, 0);
+    return timeout;
 }
 
 // The time of a member's last event is in the row itself, where release 0.7.0 has it.
@@ -127,12 +129,12 @@ static void add_topic(struct extras *extras, const struct topic_end *topic)
     }
 }
 
-static struct topic_end get_topic(const json_t *extras, int64_t known_ms)
+static struct topic_end get_topic(const json_t *extras, int64_t event_ms)
 {
     const char *id = json_string_value(json_object_get(extras, "claim"));
     const uint32_t count = (uint32_t)get_number(extras, "count", UINT32_MAX, 0);
     return (struct topic_end){
-        .made_ms = count != 0 ? known_ms : 0,
+        .made_ms = count != 0 ? event_ms : 0,
         .acked_ms = get_number(extras, "acked", REGISTER_TIME_MAX_MS, 0),
         .count = count,
         .is_join = get_number(extras, "joined", 1, 0) != 0,
@@ -198,7 +200,7 @@ static bool get_absence(json_t *array, struct absence *absence)
 
 // --- Rows ----------------------------------------------------------------------------------------
 
-size_t register_write_row(const struct register_entry *entry, const struct register_memo *memo,
+size_t register_write_row(const struct register_entry *entry, const struct shared_timeout *timeout,
                           char line[ROW_MAX_BYTES])
 {
     const struct register_row *row = &entry->row;
@@ -206,7 +208,7 @@ size_t register_write_row(const struct register_entry *entry, const struct regis
     json_t *name = json_string(entry->name);
     size_t name_len = json_dumpb(name, quoted, sizeof quoted - 1, JSON_ENCODE_ANY);
     json_decref(name);
-    const int64_t known_ms = MIN(MAX(row->known_ms, row->topic.made_ms), REGISTER_TIME_MAX_MS);
+    const int64_t event_ms = MIN(MAX(row->event_ms, row->topic.made_ms), REGISTER_TIME_MAX_MS);
     const bool is_doubted = row->is_doubted || row->topic.is_doubted || row->topic.claim.id != 0;
     const bool publishes = (row->traits & TRAIT_TOPIC) != 0;
     int flags = is_doubted * ROW_DOUBTED + row->is_event_pending * ROW_EVENT_PENDING +
@@ -220,15 +222,15 @@ size_t register_write_row(const struct register_entry *entry, const struct regis
     for (int i = 0; i < ROW_ABSENCES; i++) {
         add_absence(&extras, absence_keys[i], &row->absences[i]);
     }
-    if (memo != NULL) {
-        add_memo(&extras, row, memo);
+    if (timeout != NULL) {
+        add_timeout(&extras, row, timeout);
     }
     int len =
         snprintf(line, ROW_MAX_BYTES,
                  "[%s,%" PRId64 ",\"%s\",\"%s\",%" PRIu32 ",%" PRIu32 ",%" PRId64 ",%" PRId64
                  ",%" PRId64 ",%d,%s,{%s}]\n",
                  quoted, row->serial, name_state_text(row->state), name_reason_text(row->reason),
-                 row->session, row->for_s, row->since_ms, row->seen_ms, known_ms, flags,
+                 row->event_nonce, row->for_s, row->since_ms, row->seen_ms, event_ms, flags,
                  entry->details != NULL ? entry->details : "{}", extras.text + 1);
     return name_len > 0 ? (size_t)len : 0;
 }
@@ -236,9 +238,9 @@ size_t register_write_row(const struct register_entry *entry, const struct regis
 static bool unpack_row(json_t *array, struct parsed_row *parsed)
 {
     const char *name, *state_text, *reason_text;
-    json_int_t serial, session, for_s, times[3], flags;
+    json_int_t serial, event_nonce, for_s, times[3], flags;
     json_t *details;
-    if (json_unpack(array, "[sIssIIIIIIo]", &name, &serial, &state_text, &reason_text, &session,
+    if (json_unpack(array, "[sIssIIIIIIo]", &name, &serial, &state_text, &reason_text, &event_nonce,
                     &for_s, &times[0], &times[1], &times[2], &flags, &details) != 0) {
         return false;
     }
@@ -249,7 +251,7 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
     if (serial == 0 || !register_is_serial(serial)) {
         return false;
     }
-    if (!is_within(session, UINT32_MAX) || !is_within(for_s, STATION_FOR_MAX_S)) {
+    if (!is_within(event_nonce, UINT32_MAX) || !is_within(for_s, STATION_FOR_MAX_S)) {
         return false;
     }
     for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
@@ -260,8 +262,8 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
     parsed->row = (struct register_row){.serial = serial,
                                         .since_ms = times[0],
                                         .seen_ms = times[1],
-                                        .known_ms = times[2],
-                                        .session = (uint32_t)session,
+                                        .event_ms = times[2],
+                                        .event_nonce = (uint32_t)event_nonce,
                                         .for_s = (uint32_t)for_s,
                                         .state = (enum name_state)state,
                                         .reason = (enum name_reason)reason,
@@ -274,7 +276,7 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
     parsed->row.cause =
         (enum absence_cause)get_word(extras, "cause", absence_cause_parse, ABSENCE_UNKNOWN);
     parsed->row.expired_serial = get_number(extras, "ends", REGISTER_SERIAL_MAX, 0);
-    parsed->row.topic = get_topic(extras, parsed->row.known_ms);
+    parsed->row.topic = get_topic(extras, parsed->row.event_ms);
     parsed->row.traits = (uint16_t)get_number(extras, "traits", UINT16_MAX, 0);
     // The row of a publisher of release 0.7.0 has only this flag, or bit 3 of the traits too.
     if ((flags & ROW_AGENT) != 0) {
@@ -286,7 +288,7 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
         }
     }
     parsed->row.absences[1].is_open = false;
-    parsed->memo = get_memo(extras, &parsed->row);
+    parsed->timeout = get_timeout(extras, &parsed->row);
     return register_parse_details(details, parsed->details) == NULL;
 }
 

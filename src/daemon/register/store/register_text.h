@@ -16,14 +16,14 @@ enum {
 struct parsed_row {
     char name[REGISTER_NAME_BYTES];
     struct register_row row;
-    struct register_memo memo;
+    struct shared_timeout timeout;
     char details[REPORT_MAX_BYTES + 1];
 };
 
 // A row and a header are one line each. The writers add the newline and no NUL, and return the
 // length, or 0 if out of memory. `node` receives the text to which the header points.
-// `memo` may be NULL.
-size_t register_write_row(const struct register_entry *entry, const struct register_memo *memo,
+// `timeout` may be NULL.
+size_t register_write_row(const struct register_entry *entry, const struct shared_timeout *timeout,
                           char line[ROW_MAX_BYTES]);
 bool register_parse_row(const char *line, size_t len, struct parsed_row *parsed);
 size_t register_write_header(const struct station_header *header, char line[HEADER_MAX_BYTES]);
