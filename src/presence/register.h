@@ -65,7 +65,7 @@ struct station_ages {
 };
 
 // A member's event that an agent has announced, and that the broker has not acknowledged.
-struct topic_claim {
+struct event_claim {
     uint64_t id; // 0: there is none
     int64_t made_ms;
     int64_t sent_ms; // 0: it was not published
@@ -79,7 +79,7 @@ struct topic_end {
     uint32_t count;   // of the member's events
     bool is_join;
     bool is_doubted; // an opposite event may have followed
-    struct topic_claim claim;
+    struct event_claim claim;
 };
 
 // What an agent does, and which retained topics it can write.
@@ -164,13 +164,13 @@ struct register_entry {
             int64_t left_ns;    // of the engine's last leave, unless the member has announced that
             int64_t claimed_ns; // when the row got its claim
             enum name_reason reason; // of that change
-            bool is_claimant;        // this agent has made that claim since the last interruption
+            bool is_claim_own;       // this agent has made that claim since the last interruption
             bool is_claim_fresh;     // some agent has made it, and nothing has interrupted its way
             bool is_confirmed;       // likewise the row's last event, so no later one has escaped
-            bool is_remembered;      // this agent's files have every event that it has published
-            bool is_announced;       // this agent's last local event was a join
+            bool has_stored_events;  // this agent's files have every event that it has published
+            bool has_emitted_join;   // this agent's last local event was a join
             bool has_joined;         // the engine of this process
-            bool is_missed;          // it has not been heard since the last interruption
+            bool is_unheard;         // it has not been heard since the last interruption
         } member;
         struct {
             int64_t replaced_ns;  // when `old_session` last gave way to another

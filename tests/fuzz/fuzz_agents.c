@@ -169,7 +169,7 @@ static void receive_notice(const char *sender, const uint8_t *payload, size_t le
     if (len <= 1) {
         input.type = len == 0 ? MEMBER_INPUT_JOIN : MEMBER_INPUT_LEAVE;
     }
-    own.members.facts.proven_ns = own.now_ns;
+    own.members.facts.acked_request_ns = own.now_ns;
     own.members.facts.now = (struct register_time){own.now_ns, own.now_ns / NS_PER_MS};
     member_register_step(&own.members, &input);
     member_register_step(&own.members, &(struct member_input){.type = MEMBER_INPUT_TIMER});

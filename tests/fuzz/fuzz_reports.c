@@ -26,7 +26,7 @@ static bool check_entry(void *context, const struct register_entry *entry)
     return true;
 }
 
-static void announce(void *context, const struct register_entry *entry, bool is_initial)
+static void emit(void *context, const struct register_entry *entry, bool is_initial)
 {
     (void)is_initial;
     check_entry(context, entry);
@@ -134,7 +134,7 @@ static void feed(struct station_publisher *publisher, const char *line, size_t l
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct register_ops register_ops = {check_entry, drop};
-    static const struct station_publisher_ops ops = {send_rows, check_entry, announce, probe,
+    static const struct station_publisher_ops ops = {send_rows, check_entry, emit, probe,
                                                      read_states};
     struct register_entry memory[CAPACITY + 1] = {0};
     struct station_register stations = {0};

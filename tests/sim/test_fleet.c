@@ -190,7 +190,7 @@ static void probe(void *context, int64_t now_ns)
     }
 }
 
-static void announce(void *agent, const struct register_entry *entry, bool is_initial)
+static void emit(void *agent, const struct register_entry *entry, bool is_initial)
 {
     (void)agent;
     (void)entry;
@@ -218,7 +218,7 @@ static void disconnect_agent(struct agent *agent)
 static void start_agent(struct agent *agent, bool has_rows)
 {
     static const struct register_ops register_ops = {.write_state = write_state};
-    static const struct station_publisher_ops ops = {send_rows, publish, announce, probe, NULL};
+    static const struct station_publisher_ops ops = {send_rows, publish, emit, probe, NULL};
     struct name_register *table = &agent->stations.names;
     const int64_t first_serial = table->first_serial;
     struct register_entry stored[NAMES];

@@ -104,7 +104,7 @@ static void step(struct agent *a, struct mute_input input)
                                      .is_linked = !a->is_cut,
                                      .is_observer = a->is_observer};
     for (const struct agent *other = world.agents; other < a; other++) {
-        a->x.facts.rank += !other->is_down && other->side == a->side;
+        a->x.facts.agent_rank += !other->is_down && other->side == a->side;
     }
     const int64_t due = mute_exchange_step(&a->x, &input) / NS_PER_MS;
     a->due = MIN(MAX(due, world.now + 1), world.now + GAP);
@@ -602,10 +602,10 @@ CASE("MU5: newcomer");
 static int expect_all_when_sure(const struct agent *late, int count)
 {
     const int messages = world.messages;
-    for (int i = 0; i < 1000 && !mute_exchange_is_sure(&late->x, world.now * NS_PER_MS); i++) {
+    for (int i = 0; i < 1000 && !mute_exchange_is_caught_up(&late->x, world.now * NS_PER_MS); i++) {
         run_for(GAP / 10);
     }
-    expect(mute_exchange_is_sure(&late->x, world.now * NS_PER_MS), "the agent becomes sure");
+    expect(mute_exchange_is_caught_up(&late->x, world.now * NS_PER_MS), "the agent becomes sure");
     expect(late->x.table.in_force == (uint32_t)count, "it has all mutes by then");
     return world.messages - messages;
 }

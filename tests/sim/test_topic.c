@@ -134,18 +134,18 @@ static void trace(int node, const char *verb, const struct change *change)
 static void trace_tell(int node, const uint8_t *bytes, size_t len)
 {
     char text[1024] = "tells";
-    struct told_row told;
+    struct wire_row wire;
     if (getenv("TRACE") == NULL) {
         return;
     }
     for (size_t at = 8; bytes[0] == 'r' && at < len; at += 2 + bytes[at + 1]) {
         char *end = text + strlen(text);
-        if (bytes[at] != 0 || !member_row_decode(bytes + at + 2, bytes[at + 1], &told)) {
+        if (bytes[at] != 0 || !member_row_decode(bytes + at + 2, bytes[at + 1], &wire)) {
             sprintf(end, " %s", bytes[at] == 1 ? "question" : "answer");
             continue;
         }
-        const struct topic_end *topic = &told.row.topic;
-        sprintf(end, " %s:%s:%c%u%s:%02x", told.name, name_state_text(told.row.state),
+        const struct topic_end *topic = &wire.row.topic;
+        sprintf(end, " %s:%s:%c%u%s:%02x", wire.name, name_state_text(wire.row.state),
                 topic->is_join ? 'J' : 'L', topic->count, topic->is_doubted ? "?" : "",
                 (unsigned)(topic->claim.id & 0xff));
     }
@@ -243,7 +243,7 @@ static void note_duty(int agent, int member, bool is_join)
         (struct duty){agent, member, is_join, false, now_ns(), from_ns - GAP_NS};
 }
 
-static void announce(void *host, const struct change *change)
+static void emit(void *host, const struct change *change)
 {
     trace(index_of(host), "sees", change);
     const int agent = index_of(host), member = change->member[0] - 'a';
@@ -253,7 +253,7 @@ static void announce(void *host, const struct change *change)
     }
 }
 
-static void prove(void *host)
+static void request_ack(void *host)
 {
     struct host *node = host;
     if (reaches_broker(index_of(host)) && node->request_ns == 0) {
@@ -279,9 +279,10 @@ static void step(int index, struct member_input input)
     struct host *node = &trial.nodes[index];
     struct member_facts *facts = &node->members.facts;
     if (is_lossy()) {
-        facts->proven_ns = now_ns();
+        facts->acked_request_ns = now_ns();
     } else if (node->request_ns != 0 && now_ns() >= node->request_ns + round_trip_ns()) {
-        facts->proven_ns = reaches_broker(index) ? node->request_ns : facts->proven_ns;
+        facts->acked_request_ns =
+            reaches_broker(index) ? node->request_ns : facts->acked_request_ns;
         node->request_ns = 0;
     }
     facts->now = time_of(index);
@@ -375,12 +376,12 @@ static void poll_engine(int agent)
 static void reset_host(int index, bool has_rows)
 {
     static const struct register_ops register_ops = {.drop = drop};
-    static const struct member_register_ops ops = {announce, prove, tell, publish};
+    static const struct member_register_ops ops = {emit, request_ack, tell, publish};
     struct host *node = &trial.nodes[index];
     struct name_register *names = &node->members.names;
     struct register_entry stored[NODES_MAX];
     memcpy(stored, node->memory, sizeof stored);
-    memset(node, 0, offsetof(struct host, members.sightings));
+    memset(node, 0, offsetof(struct host, members.changes));
     node->members.ops = &ops;
     node->members.facts = (struct member_facts){.gap_ns = GAP_NS,
                                                 .self = world_name(trial.world, index),
@@ -860,14 +861,14 @@ static void publish_falsehood(void)
         return;
     }
     const struct topic_end *topic = &entry->row.topic;
-    const struct topic_claim claim = {.id = change.id,
+    const struct event_claim claim = {.id = change.id,
                                       .made_ms = topic_next_ms(topic, first->facts.now.ms),
                                       .is_join = change.is_join};
-    struct told_row told = {.name = {change.member[0]}, .row = entry->row, .is_confirmed = true};
-    told.row.topic = topic_acknowledge(topic, &claim, topic->count + 1, claim.made_ms);
-    uint8_t message[ROW_AT + TOLD_ROW_MAX_BYTES] = "rows:";
+    struct wire_row wire = {.name = {change.member[0]}, .row = entry->row, .is_confirmed = true};
+    wire.row.topic = topic_acknowledge(topic, &claim, topic->count + 1, claim.made_ms);
+    uint8_t message[ROW_AT + WIRE_ROW_MAX_BYTES] = "rows:";
     be_store(message + strlen("rows:"), TRAIT_ROWS, 2);
-    message[ROW_AT - 1] = (uint8_t)member_row_encode(&told, message + ROW_AT);
+    message[ROW_AT - 1] = (uint8_t)member_row_encode(&wire, message + ROW_AT);
     trial.has_failed[member] = true;
     deliver(&change);
     tell(&trial.nodes[sender], message, ROW_AT + (size_t)message[ROW_AT - 1]);

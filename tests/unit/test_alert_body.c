@@ -307,7 +307,7 @@ TEST(name_in_its_grace_is_unheard)
     ck_assert_str_eq(text(), "g: 1 of 4 has not been heard yet.");
     entries[3].row.seen_ms -= MS_PER_S;
     views[0].is_station = false;
-    entries[0].member.is_missed = true;
+    entries[0].member.is_unheard = true;
     ck_assert_str_eq(text(), "g: 3 of 4 have not been heard yet.");
     ck_assert_int_eq(json_integer_value(json_object_get(body, "unheard")), 3);
     ck_assert_int_eq(json_integer_value(json_object_get(body, "missing")), 0);

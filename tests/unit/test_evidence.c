@@ -50,7 +50,7 @@ static bool write_state(void *context, const struct register_entry *entry)
     return true;
 }
 
-static void announce(void *context, const struct register_entry *entry, bool is_initial)
+static void emit(void *context, const struct register_entry *entry, bool is_initial)
 {
     (void)context;
     (void)entry;
@@ -87,8 +87,7 @@ static void run(double seconds)
 static void open_agent(void)
 {
     static const struct register_ops register_ops = {.write_state = write_state};
-    static const struct station_publisher_ops ops = {send_rows, publish, announce, probe,
-                                                     read_states};
+    static const struct station_publisher_ops ops = {send_rows, publish, emit, probe, read_states};
     static uint64_t starts;
     memset(agent.memory, 0, sizeof agent.memory);
     agent.stations =

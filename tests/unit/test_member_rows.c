@@ -78,7 +78,7 @@ static void step(struct agent *agent, struct member_input input)
 {
     struct member_facts *facts = &agent->members.facts;
     facts->now = (struct register_time){world.now_ns, EPOCH_MS + world.now_ns / NS_PER_MS};
-    facts->proven_ns = world.now_ns;
+    facts->acked_request_ns = world.now_ns;
     member_register_step(&agent->members, &input);
 }
 
@@ -405,19 +405,19 @@ CASE("T6: malformed");
 
 TEST(malformed_row_is_refused)
 {
-    struct told_row told = {.name = "x", .row = {.serial = EPOCH_MS, .state = NAME_ONLINE}}, read;
-    uint8_t bytes[TOLD_ROW_MAX_BYTES + 1] = {0};
-    told.row.topic.claim = (struct topic_claim){.id = UINT64_MAX, .made_ms = EPOCH_MS};
-    const size_t len = member_row_encode(&told, bytes);
+    struct wire_row wire = {.name = "x", .row = {.serial = EPOCH_MS, .state = NAME_ONLINE}}, read;
+    uint8_t bytes[WIRE_ROW_MAX_BYTES + 1] = {0};
+    wire.row.topic.claim = (struct event_claim){.id = UINT64_MAX, .made_ms = EPOCH_MS};
+    const size_t len = member_row_encode(&wire, bytes);
     ck_assert(member_row_decode(bytes, len + 1, &read)); // as from a later release
-    ck_assert(member_row_hash(&read.row) == member_row_hash(&told.row));
+    ck_assert(member_row_hash(&read.row) == member_row_hash(&wire.row));
     for (size_t part = 0; part < len; part++) {
         ck_assert(!member_row_decode(bytes, part, &read));
     }
     bytes[1] = '#';
     ck_assert(!member_row_decode(bytes, len, &read));
-    told.row.since_ms = REGISTER_TIME_MAX_MS;
-    ck_assert(!member_row_decode(bytes, member_row_encode(&told, bytes), &read));
+    wire.row.since_ms = REGISTER_TIME_MAX_MS;
+    ck_assert(!member_row_decode(bytes, member_row_encode(&wire, bytes), &read));
 }
 
 // --- T8: interruptions ---------------------------------------------------------------------------

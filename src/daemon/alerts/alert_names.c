@@ -269,7 +269,7 @@ static bool is_in_grace(const struct alert_survey *survey, const struct name_vie
 {
     const struct observation *observed = &view->entry->observed;
     if (!view->is_station) {
-        if (!view->entry->member.is_missed || strcmp(view->name, survey->self) == 0) {
+        if (!view->entry->member.is_unheard || strcmp(view->name, survey->self) == 0) {
             return false;
         }
         return !observed->is_present || survey->times->now_ns < view->entry->member.grace_ns;

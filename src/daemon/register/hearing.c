@@ -40,7 +40,7 @@ bool register_is_caught_up(const struct agent_group *group)
     if (self->has_stations && self->stations.progress != STATIONS_CAUGHT_UP) {
         return false;
     }
-    if (!mute_exchange_is_sure(&self->mutes, clock_boottime_ns())) {
+    if (!mute_exchange_is_caught_up(&self->mutes, clock_boottime_ns())) {
         return false;
     }
     return clock_boottime_ns() - self->hearing.began_ns >= CATCH_UP_GAPS * group->state.gap_ns;

@@ -66,7 +66,7 @@ static void list_members(const struct group_register *self)
     json_decref(list);
 }
 
-static void announce(void *context, const struct change *change)
+static void emit(void *context, const struct change *change)
 {
     struct group_register *self = context;
     self->revision++;
@@ -75,7 +75,7 @@ static void announce(void *context, const struct change *change)
                                             .is_initial = change->is_join && self->is_initial});
 }
 
-static void prove(void *context)
+static void request_ack(void *context)
 {
     const struct group_register *self = context;
     actor_link_prove(self->group->agent->link);
@@ -100,7 +100,7 @@ static void step(struct group_register *self, struct member_input input)
 }
 
 // Only a broker sends wills, and only the group's single transport can take all members with it.
-static int64_t proven_ns(const struct actor_link *link, int64_t now_ns)
+static int64_t acked_request_ns(const struct actor_link *link, int64_t now_ns)
 {
     bool needs_proof =
         events_link_brokers(link).exists && actor_link_transports(link, NULL, NULL) == 1;
@@ -183,7 +183,7 @@ static void update_facts(struct group_register *self)
     facts->is_connected = brokers.is_up;
     facts->is_acked = acked_ns == 0 || acked_ns >= self->published_ns;
     update_outcome(self);
-    facts->proven_ns = proven_ns(link, facts->now.ns);
+    facts->acked_request_ns = acked_request_ns(link, facts->now.ns);
     facts->timeout_ns = timeout_ns(group, self->members.names.counts[NAME_ONLINE]);
     facts->leave_after_ns = MAX(group->settings->leave_after_ns, 0);
     facts->forget_ns = group->agent->settings->forget_ns;
@@ -317,7 +317,7 @@ static void poll_record(void *context, const char *name, uint32_t index)
     (void)index;
     bool is_known = register_find(&self->members.names, name) != NULL;
     if (is_known || (self->members.is_starting && !is_station(self, name))) {
-        step(self, (struct member_input){.type = MEMBER_INPUT_RECORD, .name = name});
+        step(self, (struct member_input){.type = MEMBER_INPUT_PRESENCE_RECORD, .name = name});
     }
 }
 
@@ -426,7 +426,7 @@ static void keep_list(struct group_register *self)
 {
     if (!register_is_writer(self, TRAIT_LIST) || !self->members.facts.is_connected) {
         self->members.is_list_outdated = true;
-    } else if (self->members.is_list_outdated && !member_register_has_news(&self->members)) {
+    } else if (self->members.is_list_outdated && !member_register_has_unpublished(&self->members)) {
         self->members.is_list_outdated = false;
         list_members(self);
     }
@@ -454,7 +454,7 @@ int64_t member_driver_run(struct group_register *self)
         log_printf(ACTOR_LOG_WARNING,
                    "group %s: over %d members, or over %d joins and leaves that wait for the event "
                    "topic -> dropping events (check the connection to the broker)",
-                   self->group->settings->name, MEMBER_NAMES_MAX, SIGHTINGS_MAX);
+                   self->group->settings->name, MEMBER_NAMES_MAX, OBSERVED_CHANGES_MAX);
     }
     return self->members_ns;
 }
@@ -478,7 +478,7 @@ void member_driver_stop(struct group_register *self)
 bool member_driver_open(struct group_register *self)
 {
     static const struct register_ops register_ops = {write_state, drop};
-    static const struct member_register_ops ops = {announce, prove, tell, publish};
+    static const struct member_register_ops ops = {emit, request_ack, tell, publish};
     self->members.ops = &ops;
     self->members.facts.self = actor_link_name(self->group->agent->link);
     self->members.facts.has_topic = self->group->agent->settings->topics != TOPICS_NONE &&

@@ -28,7 +28,7 @@ int64_t mute_driver_step(struct group_register *self, struct mute_input input)
     self->mutes.facts = (struct mute_facts){.now = register_now(),
                                             .gap_ns = facts->gap_ns,
                                             .tell_max = facts->tell_max,
-                                            .rank = self->members.rank,
+                                            .agent_rank = self->members.agent_rank,
                                             .is_linked = facts->is_linked,
                                             .is_observer = facts->is_observer};
     if (input.count > 0) {

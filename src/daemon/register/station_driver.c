@@ -33,7 +33,7 @@ static bool publish(void *context, const struct register_entry *entry)
     return register_publish(context, &event, station_event_id(entry), &entry->row);
 }
 
-static void announce(void *context, const struct register_entry *entry, bool is_initial)
+static void emit(void *context, const struct register_entry *entry, bool is_initial)
 {
     const struct change change = change_of(context, entry);
     const struct register_news news = {.change = &change,
@@ -278,8 +278,8 @@ int64_t station_driver_run(struct group_register *self)
 bool station_driver_open(struct group_register *self)
 {
     static const struct register_ops register_ops = {write_state, drop};
-    static const struct station_publisher_ops ops = {station_exchange_send, publish, announce,
-                                                     probe, read_states};
+    static const struct station_publisher_ops ops = {station_exchange_send, publish, emit, probe,
+                                                     read_states};
     self->stations = (struct station_publisher){.stations = &self->station_register, .ops = &ops};
     self->stations.self = actor_link_name(self->link);
     self->station_register.hears = hears;

@@ -22,7 +22,7 @@ struct confirmed_events {
 
 // --- Effects -------------------------------------------------------------------------------------
 
-static void announce(void *context, const struct change *change)
+static void emit(void *context, const struct change *change)
 {
     struct confirmed_events *self = context;
     struct actor *actor = self->actor;
@@ -39,7 +39,7 @@ static void announce(void *context, const struct change *change)
     link_end_callback(actor->link, was_busy);
 }
 
-static void prove(void *context)
+static void request_ack(void *context)
 {
     const struct confirmed_events *self = context;
     const struct actor_link *link = self->actor->link;
@@ -79,7 +79,7 @@ static void update_facts(struct confirmed_events *self)
     if (!link_is_open(link)) {
         facts->is_linked = false;
     }
-    facts->proven_ns = needs_proof(link) ? link->acked_ns : now.ns;
+    facts->acked_request_ns = needs_proof(link) ? link->acked_ns : now.ns;
     facts->timeout_ns =
         member_register_timeout_ns(retry_ns, engine_discovery_ns(actor->engine, self->joined + 1));
 }
@@ -159,7 +159,7 @@ void confirmed_events_run(struct confirmed_events *self)
 struct confirmed_events *confirmed_events_new(struct actor *actor, int64_t leave_after_ns)
 {
     static const struct register_ops register_ops = {.drop = drop};
-    static const struct member_register_ops ops = {.announce = announce, .prove = prove};
+    static const struct member_register_ops ops = {.emit = emit, .request_ack = request_ack};
     struct confirmed_events *self = calloc(1, sizeof *self + register_size(NAMES_MAX));
     if (self != NULL) {
         self->actor = actor;

@@ -19,7 +19,7 @@ enum agent_class {
     CLASSES,
 };
 
-unsigned ranks_own_traits(const struct member_register *m)
+unsigned agents_own_traits(const struct member_register *m)
 {
     unsigned traits = m->facts.traits | TRAIT_ROWS;
     if (!m->facts.has_topic) {
@@ -31,8 +31,8 @@ unsigned ranks_own_traits(const struct member_register *m)
     return traits | TRAIT_TOPIC;
 }
 
-bool ranks_is_peer(const struct member_register *m, const struct register_entry *entry,
-                   unsigned trait)
+bool agents_is_peer(const struct member_register *m, const struct register_entry *entry,
+                    unsigned trait)
 {
     if ((entry->row.traits & trait) == 0 || is_self(m, entry)) {
         return false;
@@ -41,31 +41,32 @@ bool ranks_is_peer(const struct member_register *m, const struct register_entry 
         return false;
     }
     // Rule R2: a stopping broker sends all wills, which would make each agent the first.
-    return entry->observed.is_present || m->facts.proven_ns < entry->member.left_ns;
+    return entry->observed.is_present || m->facts.acked_request_ns < entry->member.left_ns;
 }
 
-bool ranks_has_peer(const struct member_register *m, unsigned trait)
+bool agents_has_peer(const struct member_register *m, unsigned trait)
 {
     FOR_ENTRIES (entry, &m->names) {
-        if (ranks_is_peer(m, entry, trait)) {
+        if (agents_is_peer(m, entry, trait)) {
             return true;
         }
     }
     return false;
 }
 
-bool ranks_is_missed_publisher(const struct member_register *m, const struct register_entry *entry)
+bool agents_is_unheard_publisher(const struct member_register *m,
+                                 const struct register_entry *entry)
 {
     if ((entry->row.traits & TRAIT_TOPIC) == 0 || is_self(m, entry)) {
         return false;
     }
-    return entry->member.is_missed && entry->row.state != NAME_FORGOTTEN;
+    return entry->member.is_unheard && entry->row.state != NAME_FORGOTTEN;
 }
 
-bool ranks_has_missed_publisher(const struct member_register *m)
+bool agents_has_unheard_publisher(const struct member_register *m)
 {
     FOR_ENTRIES (entry, &m->names) {
-        if (ranks_is_missed_publisher(m, entry)) {
+        if (agents_is_unheard_publisher(m, entry)) {
             return true;
         }
     }
@@ -105,11 +106,11 @@ static int count_before(const struct member_register *m, unsigned trait,
     if (!m->facts.is_observer) {
         own = register_find(&m->names, m->facts.self);
     }
-    const unsigned traits = ranks_own_traits(m);
+    const unsigned traits = agents_own_traits(m);
     const int own_class = (traits & trait) != 0 ? classify(own, traits) : INT16_MAX;
     int count = 0;
     FOR_ENTRIES (entry, &m->names) {
-        if (ranks_is_peer(m, entry, trait)) {
+        if (agents_is_peer(m, entry, trait)) {
             const int order = classify(entry, entry->row.traits) - own_class;
             count += order < 0 || (order == 0 && strcmp(entry->name, m->facts.self) < 0);
         }
@@ -117,38 +118,39 @@ static int count_before(const struct member_register *m, unsigned trait,
     return count;
 }
 
-void ranks_update(struct member_register *m)
+void agents_update_rank(struct member_register *m)
 {
-    m->rank = count_before(m, TRAIT_ROWS, class_of);
+    m->agent_rank = count_before(m, TRAIT_ROWS, class_of);
 }
 
-int64_t ranks_gap_ns(const struct member_register *m)
+int64_t agents_gap_ns(const struct member_register *m)
 {
     return m->facts.gap_ns * (1 + m->facts.members / MEMBERS_PER_GAP);
 }
 
-int64_t ranks_due_ns(const struct member_register *m, int rank, int64_t since_ns)
+int64_t agents_due_ns(const struct member_register *m, int agent_rank, int64_t since_ns)
 {
-    if (rank == 0) {
-        return MAX(since_ns, m->sure_ns);
+    if (agent_rank == 0) {
+        return MAX(since_ns, m->caught_up_ns);
     }
     // An agent that is working through the same changes gets its time for each.
-    const int64_t begin_ns = MAX(MAX(since_ns, m->sure_ns), m->relieved_ns);
-    const int steps = MIN(rank, FULL_RANKS) * RANK_GAPS * STEPS_PER_GAP + MAX(rank - FULL_RANKS, 0);
-    return begin_ns + steps * ranks_gap_ns(m) / STEPS_PER_GAP;
+    const int64_t begin_ns = MAX(MAX(since_ns, m->caught_up_ns), m->peer_progress_ns);
+    const int steps =
+        MIN(agent_rank, FULL_RANKS) * RANK_GAPS * STEPS_PER_GAP + MAX(agent_rank - FULL_RANKS, 0);
+    return begin_ns + steps * agents_gap_ns(m) / STEPS_PER_GAP;
 }
 
-int64_t ranks_response_ns(const struct member_register *m)
+int64_t agents_response_ns(const struct member_register *m)
 {
-    if (m->rank == 0) {
+    if (m->agent_rank == 0) {
         return 0;
     }
-    return ranks_gap_ns(m) / 2 + m->rank * m->facts.gap_ns / STEPS_PER_GAP;
+    return agents_gap_ns(m) / 2 + m->agent_rank * m->facts.gap_ns / STEPS_PER_GAP;
 }
 
 bool member_register_is_writer(const struct member_register *m, enum agent_trait trait)
 {
-    if (!m->is_hearing || m->facts.now.ns < m->sure_ns) {
+    if (!m->is_hearing || m->facts.now.ns < m->caught_up_ns) {
         return false;
     }
     return count_before(m, trait, writer_class_of) == 0;

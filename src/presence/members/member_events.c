@@ -18,19 +18,20 @@ uint64_t member_register_new_id(struct member_register *m)
     return splitmix_mix(m->seed) << 2 | 2;
 }
 
-static void tell_topic(struct member_register *m, struct register_entry *entry,
-                       struct topic_end topic)
+static void change_topic(struct member_register *m, struct register_entry *entry,
+                         struct topic_end topic)
 {
     rows_set_topic(m, entry, topic);
     register_mark_pending(&m->names, entry, PENDING_ROW);
 }
 
-void member_events_question(struct member_register *m, struct register_entry *entry)
+void member_events_doubt_join(struct member_register *m, struct register_entry *entry)
 {
     struct topic_end topic = entry->row.topic;
-    if (!entry->member.is_confirmed && entry->observed.is_present && topic_says(&topic, true)) {
+    if (!entry->member.is_confirmed && entry->observed.is_present &&
+        topic_ends_with(&topic, true)) {
         topic.is_doubted = true;
-        tell_topic(m, entry, topic);
+        change_topic(m, entry, topic);
     }
 }
 
@@ -42,15 +43,15 @@ void member_events_interrupt(struct member_register *m)
 
 // --- One event -----------------------------------------------------------------------------------
 
-static void claim(struct member_register *m, struct register_entry *entry, bool is_join)
+static void claim_event(struct member_register *m, struct register_entry *entry, bool is_join)
 {
     rows_adopt(m, entry);
     struct topic_end topic = entry->row.topic;
-    topic.claim = (struct topic_claim){.id = member_register_new_id(m),
+    topic.claim = (struct event_claim){.id = member_register_new_id(m),
                                        .made_ms = topic_next_ms(&topic, m->facts.now.ms),
                                        .is_join = is_join};
-    tell_topic(m, entry, topic);
-    entry->member.is_claimant = entry->member.is_claim_fresh = true;
+    change_topic(m, entry, topic);
+    entry->member.is_claim_own = entry->member.is_claim_fresh = true;
 }
 
 static struct publication mark_sent(struct member_register *m, struct register_entry *entry)
@@ -63,38 +64,38 @@ static struct publication mark_sent(struct member_register *m, struct register_e
 
 // The time and the reason are those of this agent's sighting, or else those of the row.
 static void publish(struct member_register *m, const struct register_entry *entry,
-                    const struct sighting *sighting)
+                    const struct observed_change *change)
 {
     const struct register_row *row = &entry->row;
     const bool is_join = row->topic.claim.is_join;
-    struct change change = {.reason = is_join ? NAME_RETURNED : NAME_EXPIRED,
-                            .is_join = is_join,
-                            .time = m->facts.now,
-                            .id = row->topic.claim.id};
-    memcpy(change.member, entry->name, sizeof change.member);
-    if (sighting != NULL && sighting->is_join == is_join) {
-        change.reason = sighting->reason;
-        change.time = sighting->time;
+    struct change event = {.reason = is_join ? NAME_RETURNED : NAME_EXPIRED,
+                           .is_join = is_join,
+                           .time = m->facts.now,
+                           .id = row->topic.claim.id};
+    memcpy(event.member, entry->name, sizeof event.member);
+    if (change != NULL && change->is_join == is_join) {
+        event.reason = change->reason;
+        event.time = change->time;
     } else if (row->state != NAME_UNKNOWN && name_is_joined(row->state) == is_join) {
-        change.reason = row->reason;
-        change.time.ms = row->since_ms;
+        event.reason = row->reason;
+        event.time.ms = row->since_ms;
     } else if (!is_join && row->absences[0].left_ms > row->topic.made_ms) {
         // The member has returned since another agent claimed its leave.
-        change.reason = row->absences[0].reason;
-        change.time.ms = row->absences[0].left_ms;
+        event.reason = row->absences[0].reason;
+        event.time.ms = row->absences[0].left_ms;
     }
-    m->ops->publish(m->names.context, &change);
+    m->ops->publish(m->names.context, &event);
 }
 
 // Rule T8: an agent that has vanished during this one's interruption may have published leaves,
 // which it can no longer correct.
 static void check_vanished(struct member_register *m, const struct register_entry *agent)
 {
-    if (!ranks_is_missed_publisher(m, agent)) {
+    if (!agents_is_unheard_publisher(m, agent)) {
         return;
     }
     FOR_ENTRIES (entry, &m->names) {
-        member_events_question(m, entry);
+        member_events_doubt_join(m, entry);
     }
 }
 
@@ -111,10 +112,10 @@ static void acknowledge(struct member_register *m, const struct publication *eve
     }
     // Rule T8: a subscriber drops the event if another agent has completed it long ago, and that
     // agent may have published further ones.
-    if (!entry->member.is_confirmed && ranks_has_missed_publisher(m)) {
+    if (!entry->member.is_confirmed && agents_has_unheard_publisher(m)) {
         topic.is_doubted = true;
     }
-    tell_topic(m, entry, topic);
+    change_topic(m, entry, topic);
     if (!event->claim.is_join) {
         check_vanished(m, entry);
     }
@@ -142,7 +143,7 @@ static void end_batch(struct member_register *m)
 }
 
 struct round {
-    int rank;
+    int agent_rank;
     int room; // for further events in this round
     int64_t next_ns;
 };
@@ -151,26 +152,26 @@ struct round {
 // and that this agent has their earlier rows.
 static int64_t claimant_due_ns(const struct member_register *m, const struct register_entry *entry)
 {
-    const int64_t due_ns = entry->member.claimed_ns + ranks_gap_ns(m);
-    if (m->facts.proven_ns < entry->member.claimed_ns && m->facts.now.ns >= due_ns) {
-        m->ops->prove(m->names.context);
+    const int64_t due_ns = entry->member.claimed_ns + agents_gap_ns(m);
+    if (m->facts.acked_request_ns < entry->member.claimed_ns && m->facts.now.ns >= due_ns) {
+        m->ops->request_ack(m->names.context);
         return m->facts.now.ns + m->facts.gap_ns / BATCHES_PER_GAP;
     }
     return due_ns;
 }
 
-// Takes the member's next step, if it is due. `sighting` is its oldest, or NULL if it has a claim.
+// Takes the member's next step, if it is due. `change` is its oldest, or NULL if it has a claim.
 static void advance(struct member_register *m, struct round *round, struct register_entry *entry,
-                    const struct sighting *sighting)
+                    const struct observed_change *change)
 {
     const bool has_claim = entry->row.topic.claim.id != 0;
     int64_t due_ns;
     if (!has_claim) {
-        due_ns = ranks_due_ns(m, round->rank, sighting->time.ns);
-    } else if (entry->member.is_claimant) {
+        due_ns = agents_due_ns(m, round->agent_rank, change->time.ns);
+    } else if (entry->member.is_claim_own) {
         due_ns = claimant_due_ns(m, entry);
     } else {
-        due_ns = ranks_due_ns(m, round->rank, entry->member.claimed_ns);
+        due_ns = agents_due_ns(m, round->agent_rank, entry->member.claimed_ns);
     }
     if (due_ns > m->facts.now.ns || round->room == 0) {
         round->next_ns = MIN(round->next_ns, due_ns);
@@ -178,10 +179,10 @@ static void advance(struct member_register *m, struct round *round, struct regis
     }
     round->room--;
     if (!has_claim) {
-        claim(m, entry, sighting->is_join);
-        if (round->rank > 0) {
-            m->ops->prove(m->names.context);
-            round->next_ns = MIN(round->next_ns, m->facts.now.ns + ranks_gap_ns(m));
+        claim_event(m, entry, change->is_join);
+        if (round->agent_rank > 0) {
+            m->ops->request_ack(m->names.context);
+            round->next_ns = MIN(round->next_ns, m->facts.now.ns + agents_gap_ns(m));
             return;
         }
     }
@@ -189,17 +190,17 @@ static void advance(struct member_register *m, struct round *round, struct regis
 }
 
 // Drops the sightings that call for no event, as after an overflow.
-static void prune_sightings(struct member_register *m)
+static void prune_changes(struct member_register *m)
 {
-    for (int i = 0; i < m->sighting_count;) {
-        const struct sighting *sighting = &m->sightings[i];
-        const struct register_entry *entry = register_find_key(&m->names, sighting->key);
+    for (int i = 0; i < m->change_count;) {
+        const struct observed_change *change = &m->changes[i];
+        const struct register_entry *entry = register_find_key(&m->names, change->key);
         bool is_needless = entry == NULL;
-        if (entry != NULL && sightings_is_covered(entry, sighting)) {
-            is_needless = sightings_find(m, sighting->key) == i;
+        if (entry != NULL && changes_is_covered(entry, change)) {
+            is_needless = changes_find(m, change->key) == i;
         }
         if (is_needless) {
-            sightings_remove(m, i);
+            changes_remove(m, i);
         } else {
             i++;
         }
@@ -210,25 +211,25 @@ static void prune_sightings(struct member_register *m)
 static int64_t begin_batch(struct member_register *m)
 {
     const int full = (int)MIN(m->facts.tell_max / TELL_BYTES_PER_EVENT, MEMBER_BATCH_MAX);
-    struct round round = {m->rank, pace_size(&m->events.pace, full), REGISTER_NEVER};
-    prune_sightings(m);
-    for (int i = 0; i < m->sighting_count; i++) {
-        const struct sighting *sighting = &m->sightings[i];
-        if (sightings_find(m, sighting->key) == i) {
-            advance(m, &round, register_find_key(&m->names, sighting->key), sighting);
+    struct round round = {m->agent_rank, pace_size(&m->events.pace, full), REGISTER_NEVER};
+    prune_changes(m);
+    for (int i = 0; i < m->change_count; i++) {
+        const struct observed_change *change = &m->changes[i];
+        if (changes_find(m, change->key) == i) {
+            advance(m, &round, register_find_key(&m->names, change->key), change);
         }
     }
     FOR_ENTRIES (entry, &m->names) {
-        if (entry->row.topic.claim.id != 0 && sightings_find(m, entry->key) < 0) {
+        if (entry->row.topic.claim.id != 0 && changes_find(m, entry->key) < 0) {
             advance(m, &round, entry, NULL);
         }
     }
     // The claims go first, so that a successor knows every event that may be on the topic.
     member_exchange_flush(m);
     for (int i = 0; i < m->events.count; i++) {
-        const int at = sightings_find(m, m->events.batch[i].key);
+        const int at = changes_find(m, m->events.batch[i].key);
         publish(m, register_find_key(&m->names, m->events.batch[i].key),
-                at >= 0 ? &m->sightings[at] : NULL);
+                at >= 0 ? &m->changes[at] : NULL);
     }
     if (round.room == 0) {
         m->events.pause_ns = m->facts.now.ns + m->facts.gap_ns / BATCHES_PER_GAP;
@@ -264,32 +265,32 @@ int64_t member_events_run(struct member_register *m)
 // Rule T7: whether a stopping agent publishes the sighting, since the others may be stopping too.
 static bool must_publish_at_stop(const struct member_register *m,
                                  const struct register_entry *entry,
-                                 const struct sighting *sighting)
+                                 const struct observed_change *change)
 {
-    if (sightings_is_covered(entry, sighting)) {
+    if (changes_is_covered(entry, change)) {
         return false;
     }
     if (m->facts.members == 0) {
         return true;
     }
-    if (m->rank == 0 && m->facts.now.ns >= m->sure_ns) {
+    if (m->agent_rank == 0 && m->facts.now.ns >= m->caught_up_ns) {
         return true;
     }
     // Another agent may be about to publish this one's join.
-    return is_self(m, entry) && !sighting->is_join && topic_says(&entry->row.topic, true);
+    return is_self(m, entry) && !change->is_join && topic_ends_with(&entry->row.topic, true);
 }
 
 // The agent cannot wait for the broker, so its events stay claims that a successor completes.
 static void publish_at_stop(struct member_register *m, struct register_entry *entry,
-                            const struct sighting *sighting)
+                            const struct observed_change *change)
 {
     const struct topic_end *topic = &entry->row.topic;
     if (topic->claim.id == 0) {
-        claim(m, entry, sighting->is_join);
+        claim_event(m, entry, change->is_join);
     }
-    if (topic->claim.is_join == sighting->is_join && topic->claim.sent_ms == 0) {
+    if (topic->claim.is_join == change->is_join && topic->claim.sent_ms == 0) {
         mark_sent(m, entry);
-        publish(m, entry, sighting);
+        publish(m, entry, change);
     }
 }
 
@@ -297,7 +298,7 @@ static void publish_at_stop(struct member_register *m, struct register_entry *en
 static void presume_delivered(struct member_register *m, const struct register_entry *entry)
 {
     const struct topic_end *topic = &entry->row.topic;
-    if (entry->member.is_claimant && topic->claim.sent_ms != 0) {
+    if (entry->member.is_claim_own && topic->claim.sent_ms != 0) {
         acknowledge(m, &(struct publication){entry->key, topic->count + 1, topic->claim});
     }
 }
@@ -310,7 +311,7 @@ static bool may_have_successor(const struct member_register *m)
             return true;
         }
     }
-    return ranks_has_peer(m, TRAIT_TOPIC);
+    return agents_has_peer(m, TRAIT_TOPIC);
 }
 
 void member_events_stop(struct member_register *m)
@@ -323,7 +324,7 @@ void member_events_stop(struct member_register *m)
     }
     // A successor would repeat the events if the farewell overtook the rows, or if they got lost.
     const bool is_doubtful = !m->facts.is_ordered || m->events.count > 0;
-    if (is_doubtful && ranks_has_peer(m, TRAIT_TOPIC)) {
+    if (is_doubtful && agents_has_peer(m, TRAIT_TOPIC)) {
         return;
     }
     // A newcomer learns from this row that the topic has the agent's join.
@@ -332,10 +333,10 @@ void member_events_stop(struct member_register *m)
         register_mark_pending(&m->names, own, PENDING_ROW);
         member_exchange_flush(m);
     }
-    prune_sightings(m);
-    const int count = m->sighting_count;
-    m->sighting_count = 0; // so that no acknowledgement moves them
-    for (const struct sighting *each = m->sightings; each < m->sightings + count; each++) {
+    prune_changes(m);
+    const int count = m->change_count;
+    m->change_count = 0; // so that no acknowledgement moves them
+    for (const struct observed_change *each = m->changes; each < m->changes + count; each++) {
         struct register_entry *entry = register_find_key(&m->names, each->key);
         // A row has one claim, and the member's next event needs it.
         if (entry->row.topic.claim.is_join != each->is_join) {

@@ -13,12 +13,12 @@ enum {
     TRAITS_BYTES = 2,
     FLAGS_AT = PREFIX_BYTES + TRAITS_BYTES,
     HEADER_BYTES = FLAGS_AT + 1,
-    RECORD_HEADER_BYTES = 2, // its type and its length
+    TLV_HEADER_BYTES = 2, // its type and its length
     BUCKETS = 16,
     BUCKET_BYTES = 4,
     DIGEST_BYTES = BUCKETS * BUCKET_BYTES,
-    UNSURE_GAPS = 3, // for the question, and for the response of the first agent or the second
-    HURRY_GAPS = 2,
+    CATCH_UP_GAPS = 3, // for the question, and for the response of the first agent or the second
+    RESET_GAPS = 2,
     MESSAGES_PER_GAP = 8,
     MESSAGES_AT_STOP = 8,
 };
@@ -30,7 +30,7 @@ enum {
 enum { TRAITS_MISSED = UINT16_MAX + 1 };
 
 enum { HAS_MORE = 1, IS_COMPLETE = 2 };
-enum record_type { RECORD_ROW, RECORD_QUESTION, RECORD_ANSWER };
+enum tlv_type { TLV_ROW, TLV_REQUEST, TLV_RESPONSE };
 
 // --- Digests -------------------------------------------------------------------------------------
 
@@ -78,24 +78,24 @@ static void postpone_digest(struct member_register *m)
     if (m->facts.is_ordered) {
         m->exchange.interval_ns = INTERVAL_MAX_NS;
     }
-    m->exchange.digest_ns = m->facts.now.ns + m->exchange.interval_ns + ranks_response_ns(m);
+    m->exchange.digest_ns = m->facts.now.ns + m->exchange.interval_ns + agents_response_ns(m);
 }
 
 void member_exchange_interrupt(struct member_register *m)
 {
-    m->sure_ns = m->facts.now.ns + UNSURE_GAPS * ranks_gap_ns(m);
+    m->caught_up_ns = m->facts.now.ns + CATCH_UP_GAPS * agents_gap_ns(m);
     // The others first see this agent join. The question has its traits.
     m->exchange.interval_ns = m->facts.gap_ns / 2;
     m->exchange.digest_ns = m->facts.now.ns + m->exchange.interval_ns;
     m->exchange.traits = 0;
 }
 
-void member_exchange_hurry(struct member_register *m)
+void member_exchange_reset_interval(struct member_register *m)
 {
-    const int64_t wait_ns = HURRY_GAPS * ranks_gap_ns(m);
+    const int64_t wait_ns = RESET_GAPS * agents_gap_ns(m);
     m->exchange.interval_ns = MIN(m->exchange.interval_ns, wait_ns);
     m->exchange.digest_ns =
-        MIN(m->exchange.digest_ns, m->facts.now.ns + wait_ns + ranks_response_ns(m));
+        MIN(m->exchange.digest_ns, m->facts.now.ns + wait_ns + agents_response_ns(m));
 }
 
 // --- Receiving -----------------------------------------------------------------------------------
@@ -105,12 +105,12 @@ static void share_differences(struct member_register *m, const uint8_t *own, con
     FOR_ENTRIES (entry, &m->names) {
         const size_t at = bucket_at(entry);
         if (memcmp(own + at, other + at, BUCKET_BYTES) != 0 && is_in_digest(m, entry)) {
-            rows_share(m, entry, ranks_response_ns(m));
+            rows_share(m, entry, agents_response_ns(m));
         }
     }
 }
 
-static void on_digest(struct member_register *m, const uint8_t *other, bool is_question,
+static void on_digest(struct member_register *m, const uint8_t *other, bool is_request,
                       bool is_complete)
 {
     const struct register_entry *self = register_find(&m->names, m->facts.self);
@@ -120,52 +120,52 @@ static void on_digest(struct member_register *m, const uint8_t *other, bool is_q
     if (is_same) {
         // Rule T8: the same rows as those of an agent that has missed nothing are complete too.
         m->is_complete |= is_complete && m->facts.is_stored;
-        m->exchange.is_response_pending = is_question && m->is_complete && !is_complete;
+        m->exchange.is_response_pending = is_request && m->is_complete && !is_complete;
         if (self != NULL && name_is_joined(self->row.state)) {
             m->exchange.traits = self->row.traits;
         }
     } else {
         share_differences(m, own, other);
         // The answer lets the asker find the rows that this agent lacks. It gets none in turn.
-        m->exchange.is_response_pending |= is_question;
+        m->exchange.is_response_pending |= is_request;
     }
     if (m->exchange.is_response_pending) {
-        rows_share(m, NULL, ranks_response_ns(m));
+        rows_share(m, NULL, agents_response_ns(m));
     }
     // One digest serves all agents, but each must have made its traits known.
-    if ((is_same || is_question) && m->exchange.traits != 0) {
+    if ((is_same || is_request) && m->exchange.traits != 0) {
         postpone_digest(m);
     }
 }
 
 static void on_row(struct member_register *m, const uint8_t *bytes, size_t len)
 {
-    struct told_row told;
-    if (!member_row_decode(bytes, len, &told)) {
+    struct wire_row wire;
+    if (!member_row_decode(bytes, len, &wire)) {
         return;
     }
     // Rule T4: only this agent knows its traits for certain, so it corrects the others.
-    if (strcmp(told.name, m->facts.self) == 0) {
-        if (m->exchange.traits != 0 && told.row.traits != 0) {
-            m->exchange.traits = told.row.traits;
-        } else if (m->exchange.traits != 0 && name_is_joined(told.row.state)) {
+    if (strcmp(wire.name, m->facts.self) == 0) {
+        if (m->exchange.traits != 0 && wire.row.traits != 0) {
+            m->exchange.traits = wire.row.traits;
+        } else if (m->exchange.traits != 0 && name_is_joined(wire.row.state)) {
             // The sender has started after this agent's last message.
             m->exchange.traits = TRAITS_MISSED;
         }
-        told.row.traits = 0;
+        wire.row.traits = 0;
     }
-    rows_take(m, &told);
+    rows_take(m, &wire);
 }
 
 // An agent that catches up waits for the rest, and so do those that owe the same rows.
 static void await_more(struct member_register *m)
 {
     const int64_t now_ns = m->facts.now.ns;
-    if (now_ns < m->sure_ns) {
-        m->sure_ns = MAX(m->sure_ns, MIN(now_ns + m->facts.gap_ns, m->settled_ns));
+    if (now_ns < m->caught_up_ns) {
+        m->caught_up_ns = MAX(m->caught_up_ns, MIN(now_ns + m->facts.gap_ns, m->settled_ns));
     }
     if (m->exchange.share_ns != 0) {
-        m->exchange.share_ns = MAX(m->exchange.share_ns, now_ns + ranks_response_ns(m));
+        m->exchange.share_ns = MAX(m->exchange.share_ns, now_ns + agents_response_ns(m));
     }
 }
 
@@ -180,17 +180,17 @@ void member_exchange_receive(struct member_register *m, const char *sender, cons
     if (agent != NULL) {
         rows_set_traits(m, agent, (unsigned)be_load(message + PREFIX_BYTES, TRAITS_BYTES));
     }
-    for (size_t at = HEADER_BYTES; at + RECORD_HEADER_BYTES <= len;) {
+    for (size_t at = HEADER_BYTES; at + TLV_HEADER_BYTES <= len;) {
         const uint8_t type = message[at], size = message[at + 1];
-        const uint8_t *bytes = message + at + RECORD_HEADER_BYTES;
-        at += RECORD_HEADER_BYTES + size;
+        const uint8_t *bytes = message + at + TLV_HEADER_BYTES;
+        at += TLV_HEADER_BYTES + size;
         if (at > len) {
             break;
         }
-        if (type == RECORD_ROW) {
+        if (type == TLV_ROW) {
             on_row(m, bytes, size);
-        } else if (type <= RECORD_ANSWER && size == DIGEST_BYTES) {
-            on_digest(m, bytes, type == RECORD_QUESTION, (message[FLAGS_AT] & IS_COMPLETE) != 0);
+        } else if (type <= TLV_RESPONSE && size == DIGEST_BYTES) {
+            on_digest(m, bytes, type == TLV_REQUEST, (message[FLAGS_AT] & IS_COMPLETE) != 0);
         }
     }
     if ((message[FLAGS_AT] & HAS_MORE) != 0) {
@@ -201,16 +201,16 @@ void member_exchange_receive(struct member_register *m, const char *sender, cons
 // --- Sending -------------------------------------------------------------------------------------
 
 // Returns false if the record does not fit. The first one always does.
-static bool add_record(const struct member_register *m, struct member_tell *message,
-                       enum record_type type, const uint8_t *bytes, size_t len)
+static bool add_tlv(const struct member_register *m, struct member_tell *message,
+                    enum tlv_type type, const uint8_t *bytes, size_t len)
 {
-    const size_t end = message->len + RECORD_HEADER_BYTES + len;
+    const size_t end = message->len + TLV_HEADER_BYTES + len;
     if (message->len > HEADER_BYTES && end > MIN(m->facts.tell_max, sizeof message->bytes)) {
         return false;
     }
     message->bytes[message->len] = (uint8_t)type;
     message->bytes[message->len + 1] = (uint8_t)len;
-    memcpy(message->bytes + message->len + RECORD_HEADER_BYTES, bytes, len);
+    memcpy(message->bytes + message->len + TLV_HEADER_BYTES, bytes, len);
     message->len = end;
     return true;
 }
@@ -218,16 +218,16 @@ static bool add_record(const struct member_register *m, struct member_tell *mess
 static bool add_row(const struct member_register *m, struct member_tell *message,
                     const struct register_entry *entry)
 {
-    struct told_row told = {.row = entry->row,
+    struct wire_row wire = {.row = entry->row,
                             .is_confirmed = entry->member.is_confirmed,
                             .is_claim_fresh = entry->member.is_claim_fresh};
-    uint8_t bytes[TOLD_ROW_MAX_BYTES];
-    memcpy(told.name, entry->name, sizeof told.name);
+    uint8_t bytes[WIRE_ROW_MAX_BYTES];
+    memcpy(wire.name, entry->name, sizeof wire.name);
     if (!name_is_joined(entry->row.state)) {
         const int64_t age_s = (m->facts.now.ns - entry->ended_ns) / NS_PER_S;
-        told.age_s = (uint32_t)MIN(age_s, TOLD_AGE_MAX_S);
+        wire.age_s = (uint32_t)MIN(age_s, WIRE_AGE_MAX_S);
     }
-    return add_record(m, message, RECORD_ROW, bytes, member_row_encode(&told, bytes));
+    return add_tlv(m, message, TLV_ROW, bytes, member_row_encode(&wire, bytes));
 }
 
 // Returns false if some rows do not fit.
@@ -244,31 +244,30 @@ static bool add_rows(struct member_register *m, struct member_tell *message, enu
     return true;
 }
 
-static bool add_digest(struct member_register *m, struct member_tell *message,
-                       enum record_type type)
+static bool add_digest(struct member_register *m, struct member_tell *message, enum tlv_type type)
 {
     uint8_t digest[DIGEST_BYTES];
     make_digest(m, digest);
-    return add_record(m, message, type, digest, sizeof digest);
+    return add_tlv(m, message, type, digest, sizeof digest);
 }
 
 static void send_message(struct member_register *m, struct member_tell *message, bool has_more)
 {
-    m->exchange.traits = ranks_own_traits(m);
+    m->exchange.traits = agents_own_traits(m);
     memcpy(message->bytes, prefix, PREFIX_BYTES);
     be_store(message->bytes + PREFIX_BYTES, m->exchange.traits, TRAITS_BYTES);
     message->bytes[FLAGS_AT] = (uint8_t)(has_more * HAS_MORE + m->is_complete * IS_COMPLETE);
     m->ops->tell(m->names.context, message->bytes, message->len);
 }
 
-static bool may_tell(const struct member_register *m)
+static bool may_send(const struct member_register *m)
 {
     return m->is_hearing && !m->facts.is_observer;
 }
 
 void member_exchange_flush(struct member_register *m)
 {
-    while (may_tell(m) && m->names.pending[PENDING_ROW] > 0) {
+    while (may_send(m) && m->names.pending[PENDING_ROW] > 0) {
         struct member_tell message = {.len = HEADER_BYTES};
         add_rows(m, &message, PENDING_ROW);
         send_message(m, &message, false);
@@ -284,7 +283,7 @@ static void share(struct member_register *m)
 {
     struct member_tell message = {.len = HEADER_BYTES};
     if (add_rows(m, &message, PENDING_SHARE) && m->exchange.is_response_pending) {
-        m->exchange.is_response_pending = !add_digest(m, &message, RECORD_ANSWER);
+        m->exchange.is_response_pending = !add_digest(m, &message, TLV_RESPONSE);
     }
     m->exchange.sent_ns = m->facts.now.ns;
     send_message(m, &message, has_pending_share(m));
@@ -298,7 +297,7 @@ static int64_t share_ns(const struct member_register *m)
 
 static int64_t traits_ns(const struct member_register *m)
 {
-    if (m->exchange.traits == 0 || m->exchange.traits == ranks_own_traits(m)) {
+    if (m->exchange.traits == 0 || m->exchange.traits == agents_own_traits(m)) {
         return REGISTER_NEVER;
     }
     return m->exchange.sent_ns + m->facts.gap_ns / MESSAGES_PER_GAP;
@@ -308,16 +307,16 @@ int64_t member_exchange_run(struct member_register *m)
 {
     const int64_t now_ns = m->facts.now.ns;
     struct register_entry *own = register_find(&m->names, m->facts.self);
-    if (!may_tell(m)) {
+    if (!may_send(m)) {
         return REGISTER_NEVER;
     }
     if (own != NULL) {
-        rows_set_traits(m, own, ranks_own_traits(m));
+        rows_set_traits(m, own, agents_own_traits(m));
     }
     member_exchange_flush(m);
     if (now_ns >= m->exchange.digest_ns) {
         struct member_tell message = {.len = HEADER_BYTES};
-        add_digest(m, &message, RECORD_QUESTION);
+        add_digest(m, &message, TLV_REQUEST);
         send_message(m, &message, false);
         postpone_digest(m);
     }
@@ -338,7 +337,7 @@ int64_t member_exchange_run(struct member_register *m)
 void member_exchange_stop(struct member_register *m)
 {
     member_exchange_flush(m);
-    for (int i = 0; i < MESSAGES_AT_STOP && may_tell(m) && has_pending_share(m); i++) {
+    for (int i = 0; i < MESSAGES_AT_STOP && may_send(m) && has_pending_share(m); i++) {
         share(m);
     }
 }

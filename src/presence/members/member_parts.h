@@ -23,29 +23,30 @@ static inline bool is_leave_pending(const struct register_entry *entry)
 
 // --- member_agents.c ---
 
-unsigned ranks_own_traits(const struct member_register *m);
+unsigned agents_own_traits(const struct member_register *m);
 
 // Whether the entry is another agent that is present and has that trait.
-bool ranks_is_peer(const struct member_register *m, const struct register_entry *entry,
-                   unsigned trait);
-bool ranks_has_peer(const struct member_register *m, unsigned trait);
+bool agents_is_peer(const struct member_register *m, const struct register_entry *entry,
+                    unsigned trait);
+bool agents_has_peer(const struct member_register *m, unsigned trait);
 
 // Whether the entry is another agent that may have published during this one's last interruption,
 // and has not been heard since.
-bool ranks_is_missed_publisher(const struct member_register *m, const struct register_entry *entry);
-bool ranks_has_missed_publisher(const struct member_register *m);
+bool agents_is_unheard_publisher(const struct member_register *m,
+                                 const struct register_entry *entry);
+bool agents_has_unheard_publisher(const struct member_register *m);
 
-// Brings `rank` up to date.
-void ranks_update(struct member_register *m);
+// Brings `agent_rank` up to date.
+void agents_update_rank(struct member_register *m);
 
 // The gap in which an agent measures its waits for others. It grows with the group.
-int64_t ranks_gap_ns(const struct member_register *m);
+int64_t agents_gap_ns(const struct member_register *m);
 
 // Returns when an agent of that rank acts on what it has known since `since_ns`.
-int64_t ranks_due_ns(const struct member_register *m, int rank, int64_t since_ns);
+int64_t agents_due_ns(const struct member_register *m, int agent_rank, int64_t since_ns);
 
 // How long this agent leaves a response to those that rank before it.
-int64_t ranks_response_ns(const struct member_register *m);
+int64_t agents_response_ns(const struct member_register *m);
 
 // --- member_absence.c ---
 
@@ -73,7 +74,7 @@ void rows_share(struct member_register *m, const struct register_entry *entry, i
 struct register_entry *rows_admit(struct member_register *m, const char *name);
 
 // Merges the row of another agent.
-void rows_take(struct member_register *m, const struct told_row *told);
+void rows_take(struct member_register *m, const struct wire_row *wire);
 
 // Notes that the observation has changed, unless the row and the topic will have it anyway.
 void rows_submit(struct member_register *m, struct register_entry *entry, enum name_reason reason);
@@ -86,11 +87,11 @@ void rows_adopt(struct member_register *m, struct register_entry *entry);
 bool rows_forget(struct member_register *m, struct register_entry *entry);
 
 // Returns the position of the member's oldest sighting, or -1.
-int sightings_find(const struct member_register *m, uint64_t key);
-void sightings_remove(struct member_register *m, int position);
+int changes_find(const struct member_register *m, uint64_t key);
+void changes_remove(struct member_register *m, int position);
 
 // Whether the topic's last event stands for the sighting, if that is the member's oldest.
-bool sightings_is_covered(const struct register_entry *entry, const struct sighting *sighting);
+bool changes_is_covered(const struct register_entry *entry, const struct observed_change *change);
 
 // --- member_exchange.c ---
 
@@ -101,7 +102,7 @@ void member_exchange_receive(struct member_register *m, const char *sender, cons
 void member_exchange_interrupt(struct member_register *m);
 
 // Another agent may have missed rows.
-void member_exchange_hurry(struct member_register *m);
+void member_exchange_reset_interval(struct member_register *m);
 
 // Sends the rows with PENDING_ROW, and the notices.
 void member_exchange_flush(struct member_register *m);
@@ -115,7 +116,7 @@ void member_exchange_stop(struct member_register *m);
 void member_events_interrupt(struct member_register *m);
 
 // Rule T8: doubts that the topic has the join of a present member, unless that is confirmed.
-void member_events_question(struct member_register *m, struct register_entry *entry);
+void member_events_doubt_join(struct member_register *m, struct register_entry *entry);
 
 int64_t member_events_run(struct member_register *m); // returns when to call it again
 void member_events_stop(struct member_register *m);

@@ -6,7 +6,7 @@
 
 enum {
     EARLY_GAPS = 8, // how much sooner another agent may see the same change
-    PROOF_POLL_MS = 2,
+    ACK_POLL_MS = 2,
 };
 
 static bool is_reported(enum name_reason reason)
@@ -25,16 +25,16 @@ static void submit(struct member_register *m, struct register_entry *entry)
     rows_submit(m, entry, reason);
 }
 
-static void announce(struct member_register *m, struct register_entry *entry)
+static void emit(struct member_register *m, struct register_entry *entry)
 {
     struct change change = {.reason = entry->observed.reason,
                             .is_join = name_is_joined(entry->observed.state),
                             .time = m->facts.now};
     memcpy(change.member, entry->name, sizeof change.member);
-    entry->member.is_announced = change.is_join;
+    entry->member.has_emitted_join = change.is_join;
     m->is_list_outdated = true;
     if (!is_self(m, entry)) {
-        m->ops->announce(m->names.context, &change);
+        m->ops->emit(m->names.context, &change);
     }
 }
 
@@ -48,10 +48,10 @@ static void decide_leave(struct member_register *m, struct register_entry *entry
     entry->observed.state = NAME_OFFLINE;
     entry->observed.deadline_ns = REGISTER_NEVER;
     // Another agent has seen what happened while this one was away.
-    if (entry->member.is_missed && entry->member.changed_ns == 0 && has_left_by_row(entry)) {
+    if (entry->member.is_unheard && entry->member.changed_ns == 0 && has_left_by_row(entry)) {
         entry->observed.reason = entry->row.reason;
     }
-    announce(m, entry);
+    emit(m, entry);
     submit(m, entry);
 }
 
@@ -71,7 +71,7 @@ static void on_join(struct member_register *m, const struct member_input *in)
     }
     // An agent that was out of reach may not have noticed that.
     if ((entry->row.traits & TRAIT_ROWS) != 0 && entry->observed.state == NAME_OFFLINE) {
-        member_exchange_hurry(m);
+        member_exchange_reset_interval(m);
     }
     entry->observed = (struct observation){.deadline_ns = REGISTER_NEVER,
                                            .seen_ms = m->facts.now.ms,
@@ -80,8 +80,8 @@ static void on_join(struct member_register *m, const struct member_input *in)
                                            .is_present = true};
     entry->member.has_joined = true;
     m->is_list_outdated = true; // the list may lack a name whose leave was pending
-    if (!entry->member.is_announced) {
-        announce(m, entry);
+    if (!entry->member.has_emitted_join) {
+        emit(m, entry);
         submit(m, entry);
     } else if (!rows_will_agree(m, entry)) {
         submit(m, entry); // another agent has not waited for this return
@@ -89,7 +89,7 @@ static void on_join(struct member_register *m, const struct member_input *in)
 }
 
 // The leave stays one event, and review_reason() corrects the row.
-static void on_late_farewell(struct member_register *m, struct register_entry *entry)
+static void on_late_left(struct member_register *m, struct register_entry *entry)
 {
     entry->observed.reason = entry->member.reason = NAME_LEFT;
     entry->observed.seen_ms = m->facts.now.ms;
@@ -109,7 +109,7 @@ static void on_leave(struct member_register *m, struct register_entry *entry,
     struct observation *observed = &entry->observed;
     if (!observed->is_present) {
         if (reason == NAME_LEFT && entry->member.has_joined) {
-            on_late_farewell(m, entry);
+            on_late_left(m, entry);
         }
         return;
     }
@@ -118,7 +118,7 @@ static void on_leave(struct member_register *m, struct register_entry *entry,
     // Even under `leave-after`, an agent loses its rank as soon as the broker has answered.
     if (reason != NAME_LEFT && entry->row.traits != 0) {
         entry->member.left_ns = m->facts.now.ns;
-        m->ops->prove(m->names.context);
+        m->ops->request_ack(m->names.context);
         // Rule T8: it may have been the first, and the row of its last event may be lost.
         const bool was_before = strcmp(entry->name, m->facts.self) < 0;
         if (!m->facts.is_ordered && was_before && (entry->row.traits & TRAIT_TOPIC) != 0) {
@@ -128,12 +128,12 @@ static void on_leave(struct member_register *m, struct register_entry *entry,
     observed->deadline_ns = m->facts.now.ns + m->facts.leave_after_ns;
     if (reason == NAME_EXPIRED) {
         // Silence proves nothing while the member may still be waiting to reconnect.
-        if (entry->member.is_missed) {
+        if (entry->member.is_unheard) {
             observed->deadline_ns = MAX(observed->deadline_ns, entry->member.grace_ns);
         }
         return;
     }
-    entry->member.is_missed = false;
+    entry->member.is_unheard = false;
     // A member's own word needs no proof.
     if (reason == NAME_LEFT) {
         observed->seen_ms = m->facts.now.ms;
@@ -170,7 +170,7 @@ static void on_status(struct member_register *m, struct register_entry *entry,
     }
     if (in->heard_ns > entry->member.heard_ns) {
         entry->member.heard_ns = in->heard_ns;
-        entry->member.is_missed = false;
+        entry->member.is_unheard = false;
         observed->seen_ms = now.ms - (now.ns - in->heard_ns) / NS_PER_MS;
     }
     enum name_state state = in->back_by_ns != 0 ? NAME_ASLEEP : NAME_ONLINE;
@@ -194,7 +194,7 @@ static void grant_grace(const struct member_register *m, struct register_entry *
     entry->member.grace_ns = full_ns;
     entry->member.heard_ns = m->facts.now.ns;
     entry->member.differs_ns = 0;
-    entry->member.is_missed = true;
+    entry->member.is_unheard = true;
     if (!is_leave_pending(entry)) {
         return;
     }
@@ -209,7 +209,7 @@ static void grant_grace(const struct member_register *m, struct register_entry *
 static void interrupt(struct member_register *m)
 {
     FOR_ENTRIES (entry, &m->names) {
-        entry->member.is_claimant = entry->member.is_claim_fresh = false;
+        entry->member.is_claim_own = entry->member.is_claim_fresh = false;
     }
     end_confirmation(m);
     m->is_list_outdated = true;
@@ -228,7 +228,7 @@ static void check_hearing(struct member_register *m)
     m->is_starting |= m->stepped_ns == 0;
     m->stepped_ns = now_ns;
     if (m->is_hearing && pause_ns <= REGISTER_STALL_GAPS * m->facts.gap_ns) {
-        m->names.heard_ns = MAX(m->names.heard_ns, m->facts.proven_ns);
+        m->names.heard_ns = MAX(m->names.heard_ns, m->facts.acked_request_ns);
         return;
     }
     // The outage has begun with the last answer, which may be long before the link went down.
@@ -251,7 +251,7 @@ void member_register_hold_states(struct member_register *m)
 }
 
 // Takes an unknown name in the broker's records as online, so that a dead one gets its leave.
-static void on_record(struct member_register *m, const char *name)
+static void on_presence_record(struct member_register *m, const char *name)
 {
     struct register_entry *entry = register_add(&m->names, name);
     if (entry == NULL) {
@@ -265,7 +265,7 @@ static void on_record(struct member_register *m, const char *name)
     }
     // The link drops the records of the dead. One that outlasts the timeout belongs to a node that
     // only listens, and so has never joined.
-    bool is_presumed = entry->row.state == NAME_UNKNOWN && !entry->member.is_announced;
+    bool is_presumed = entry->row.state == NAME_UNKNOWN && !entry->member.has_emitted_join;
     int64_t soon_ns = m->facts.now.ns + REGISTER_STALL_GAPS * m->facts.gap_ns;
     if (is_presumed && is_leave_pending(entry)) {
         entry->observed.deadline_ns = MAX(entry->observed.deadline_ns, soon_ns);
@@ -278,11 +278,11 @@ static void end_start(struct member_register *m)
 {
     struct register_entry *own = register_find(&m->names, m->facts.self);
     m->is_starting = false;
-    if (own == NULL || !m->facts.has_topic || ranks_has_peer(m, TRAIT_TOPIC)) {
+    if (own == NULL || !m->facts.has_topic || agents_has_peer(m, TRAIT_TOPIC)) {
         return;
     }
-    if (ranks_has_missed_publisher(m)) {
-        member_events_question(m, own);
+    if (agents_has_unheard_publisher(m)) {
+        member_events_doubt_join(m, own);
     }
 }
 
@@ -291,7 +291,7 @@ static void end_start(struct member_register *m)
 static bool has_complete_rows(const struct member_register *m)
 {
     FOR_ENTRIES (entry, &m->names) {
-        if (ranks_is_missed_publisher(m, entry) && entry->row.topic.is_join) {
+        if (agents_is_unheard_publisher(m, entry) && entry->row.topic.is_join) {
             return false;
         }
     }
@@ -308,24 +308,24 @@ static int64_t review_pending_leave(struct member_register *m, struct register_e
     // Stop waiting for a silent member whose leave another agent has published.
     bool has_left = has_left_by_row(entry);
     if (m->facts.has_topic) {
-        has_left = entry->member.is_confirmed && topic_says(&entry->row.topic, false);
+        has_left = entry->member.is_confirmed && topic_ends_with(&entry->row.topic, false);
     }
-    if (has_left && entry->member.is_missed) {
+    if (has_left && entry->member.is_unheard) {
         decide_leave(m, entry);
         return REGISTER_NEVER;
     }
     if (deadline_ns > now_ns) {
         return deadline_ns;
     }
-    if (m->facts.proven_ns >= deadline_ns) {
+    if (m->facts.acked_request_ns >= deadline_ns) {
         decide_leave(m, entry);
         return REGISTER_NEVER;
     }
     if (m->requested_ns < deadline_ns || now_ns - m->requested_ns > m->facts.gap_ns) {
         m->requested_ns = now_ns;
-        m->ops->prove(m->names.context);
+        m->ops->request_ack(m->names.context);
     }
-    return now_ns + PROOF_POLL_MS * NS_PER_MS + (now_ns - deadline_ns) / EARLY_GAPS;
+    return now_ns + ACK_POLL_MS * NS_PER_MS + (now_ns - deadline_ns) / EARLY_GAPS;
 }
 
 // A member that only another agent's row has is timed like one from the file.
@@ -405,7 +405,7 @@ static void review_reason(struct member_register *m, struct register_entry *entr
     row.reason = row.absences[0].reason = NAME_LEFT;
     row.serial++;
     rows_set(m, entry, row);
-    rows_share(m, entry, ranks_response_ns(m));
+    rows_share(m, entry, agents_response_ns(m));
 }
 
 // Rule T1: the agents change the state in the order of their ranks. Returns when to look again.
@@ -414,7 +414,7 @@ static int64_t review_change(struct member_register *m, struct register_entry *e
     if (entry->member.changed_ns == 0) {
         return REGISTER_NEVER;
     }
-    const int64_t due_ns = ranks_due_ns(m, m->rank, entry->member.changed_ns);
+    const int64_t due_ns = agents_due_ns(m, m->agent_rank, entry->member.changed_ns);
     if (m->facts.now.ns < due_ns && !m->facts.is_observer) {
         return due_ns;
     }
@@ -468,10 +468,10 @@ static int64_t on_timer(struct member_register *m)
         m->is_complete |= has_complete_rows(m);
         drop_old(m); // by now it is known who clears the state topics
     }
-    ranks_update(m);
+    agents_update_rank(m);
     FOR_ENTRIES (entry, &m->names) {
         entry->member.is_confirmed |= m->is_complete && !is_leave_pending(entry);
-        entry->member.is_remembered |= entry->member.is_confirmed && m->facts.is_stored;
+        entry->member.has_stored_events |= entry->member.is_confirmed && m->facts.is_stored;
         const int64_t review_ns = m->is_hearing ? review(m, entry) : REGISTER_NEVER;
         const int64_t change_ns = review_change(m, entry);
         next_ns = MIN(next_ns, MIN(review_ns, change_ns));
@@ -480,8 +480,8 @@ static int64_t on_timer(struct member_register *m)
         const int64_t events_ns = member_events_run(m);
         next_ns = MIN(next_ns, events_ns);
     }
-    if (now_ns < m->sure_ns) {
-        next_ns = MIN(next_ns, m->sure_ns);
+    if (now_ns < m->caught_up_ns) {
+        next_ns = MIN(next_ns, m->caught_up_ns);
     }
     const int64_t exchange_ns = member_exchange_run(m);
     return MIN(next_ns, exchange_ns);
@@ -498,7 +498,7 @@ static void leave_group(struct member_register *m, struct register_entry *own,
     }
     // Under `leave-after`, a restart is no event. Only the last agent cannot wait.
     const unsigned successors = m->facts.has_topic ? TRAIT_TOPIC : TRAIT_ROWS;
-    if (m->facts.leave_after_ns > 0 && ranks_has_peer(m, successors)) {
+    if (m->facts.leave_after_ns > 0 && agents_has_peer(m, successors)) {
         return;
     }
     own->observed = (struct observation){.seen_ms = m->facts.now.ms, .reason = NAME_LEFT};
@@ -511,7 +511,7 @@ static void on_stop(struct member_register *m, const struct member_input *in)
     if (own != NULL && own->observed.is_present) {
         leave_group(m, own, in);
     }
-    ranks_update(m);
+    agents_update_rank(m);
     FOR_ENTRIES (entry, &m->names) {
         rows_adopt(m, entry);
     }
@@ -526,7 +526,7 @@ static void on_forget(struct member_register *m, struct register_entry *entry)
     if (rows_forget(m, entry)) {
         register_mark_pending(&m->names, entry, PENDING_ROW);
         member_exchange_flush(m);
-        member_exchange_hurry(m); // the row may get lost
+        member_exchange_reset_interval(m); // the row may get lost
     }
 }
 
@@ -544,8 +544,8 @@ void member_register_resume(struct member_register *m)
         }
         row->event_ms = 0;
         row->is_doubted = false;
-        topic_mend(&row->topic);
-        entry->member.is_remembered = row->topic.made_ms != 0;
+        topic_normalize(&row->topic);
+        entry->member.has_stored_events = row->topic.made_ms != 0;
     }
 }
 
@@ -570,8 +570,8 @@ int64_t member_register_step(struct member_register *m, const struct member_inpu
             on_status(m, entry, in);
         }
         break;
-    case MEMBER_INPUT_RECORD:
-        on_record(m, in->name);
+    case MEMBER_INPUT_PRESENCE_RECORD:
+        on_presence_record(m, in->name);
         break;
     case MEMBER_INPUT_STATION:
         if (entry != NULL) {

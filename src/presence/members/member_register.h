@@ -8,7 +8,7 @@
 
 #include "presence/register.h"
 
-enum { SIGHTINGS_MAX = 1024, MEMBER_BATCH_MAX = 64, MEMBER_TELL_MAX_BYTES = 2048 };
+enum { OBSERVED_CHANGES_MAX = 1024, MEMBER_BATCH_MAX = 64, MEMBER_TELL_MAX_BYTES = 2048 };
 
 struct change {
     char member[REGISTER_NAME_BYTES];
@@ -23,35 +23,35 @@ struct member_facts {
     struct register_time now;
     int64_t gap_ns;
     const char *self;
-    int members;        // other than this agent
-    size_t tell_max;    // the largest application message
-    unsigned traits;    // of enum agent_trait: the stations, and the topics that it can write now
-    bool is_linked;     // to the group
-    bool is_ordered;    // the group's transport is the broker, which loses no `tell` unnoticed
-    bool is_observer;   // a message would make this agent a member, so it sends none
-    bool is_stored;     // the rows outlast a restart
-    bool has_topic;     // false: only local events are wanted
-    bool is_connected;  // to the topic's broker
-    bool is_acked;      // the broker has acknowledged all published changes
-    bool has_failed;    // it has refused or dropped one of them
-    int64_t proven_ns;  // the send time of the last answered request; now, if none is needed
-    int64_t timeout_ns; // in which a living member reconnects and shows itself
+    int members;       // other than this agent
+    size_t tell_max;   // the largest application message
+    unsigned traits;   // of enum agent_trait: the stations, and the topics that it can write now
+    bool is_linked;    // to the group
+    bool is_ordered;   // the group's transport is the broker, which loses no `tell` unnoticed
+    bool is_observer;  // a message would make this agent a member, so it sends none
+    bool is_stored;    // the rows outlast a restart
+    bool has_topic;    // false: only local events are wanted
+    bool is_connected; // to the topic's broker
+    bool is_acked;     // the broker has acknowledged all published changes
+    bool has_failed;   // it has refused or dropped one of them
+    int64_t acked_request_ns; // the send time of the last answered request; now, if none is needed
+    int64_t timeout_ns;       // in which a living member reconnects and shows itself
     int64_t leave_after_ns, forget_ns;
 };
 
 // They get the context of the register.
 struct member_register_ops {
     // Reports a join or leave to this agent's own hooks and readers.
-    void (*announce)(void *context, const struct change *change);
-    // Sends a request whose answer raises `proven_ns`.
-    void (*prove)(void *context);
+    void (*emit)(void *context, const struct change *change);
+    // Sends a request whose answer raises `acked_request_ns`.
+    void (*request_ack)(void *context);
     // An observer needs no tell(), and an agent without a topic no publish().
     void (*tell)(void *context, const uint8_t *message, size_t len);
     void (*publish)(void *context, const struct change *change);
 };
 
 // A change that this agent has seen, and that the topic lacks.
-struct sighting {
+struct observed_change {
     uint64_t key;
     struct register_time time;
     int64_t outlived_ms; // the time of a leave after which the member was still heard; or 0
@@ -78,9 +78,10 @@ struct member_register {
     int64_t requested_ns; // when prove() was last called
     int64_t resumed_ns;   // the end of the last interruption
     int64_t settled_ns;   // the end of the timeout after that
-    int64_t sure_ns;      // until then, other agents may have rows that this one has missed
-    int64_t relieved_ns;  // when another agent's row last brought a change that this one has seen
-    int rank;             // at the last timer
+    int64_t caught_up_ns; // until then, other agents may have rows that this one has missed
+    int64_t
+        peer_progress_ns; // when another agent's row last brought a change that this one has seen
+    int agent_rank;       // at the last timer
     bool is_hearing;
     bool is_complete; // the rows lack nothing from the last interruption
     bool is_starting; // no timeout has passed since the start
@@ -101,20 +102,20 @@ struct member_register {
         struct publication {
             uint64_t key;
             uint32_t count;
-            struct topic_claim claim;
+            struct event_claim claim;
         } batch[MEMBER_BATCH_MAX];
     } events;
 
-    int sighting_count;
-    struct sighting sightings[SIGHTINGS_MAX]; // oldest first
+    int change_count;
+    struct observed_change changes[OBSERVED_CHANGES_MAX]; // oldest first
 };
 
 enum member_input_type {
-    MEMBER_INPUT_TIMER,   // the deadline has passed; an early timer is harmless
-    MEMBER_INPUT_JOIN,    // of the engine, or of this agent; fields: name, reason
-    MEMBER_INPUT_LEAVE,   // fields: name, reason; NAME_LEFT may follow another reason
-    MEMBER_INPUT_STATUS,  // of a member of the engine; fields: name, heard_ns, back_by_ns
-    MEMBER_INPUT_RECORD,  // the broker has a presence record; field: name
+    MEMBER_INPUT_TIMER,           // the deadline has passed; an early timer is harmless
+    MEMBER_INPUT_JOIN,            // of the engine, or of this agent; fields: name, reason
+    MEMBER_INPUT_LEAVE,           // fields: name, reason; NAME_LEFT may follow another reason
+    MEMBER_INPUT_STATUS,          // of a member of the engine; fields: name, heard_ns, back_by_ns
+    MEMBER_INPUT_PRESENCE_RECORD, // the broker has a presence record; field: name
     MEMBER_INPUT_STATION, // the name is a station's, and has no events as a member; field: name
     MEMBER_INPUT_FORGET,  // on all agents; ignored unless the name is offline; field: name
     MEMBER_INPUT_TELL,    // any application message; fields: name, message, len
@@ -168,9 +169,9 @@ static inline bool member_register_awaits_broker(const struct member_register *m
 }
 
 // Whether the topic lacks changes that this agent has seen.
-static inline bool member_register_has_news(const struct member_register *m)
+static inline bool member_register_has_unpublished(const struct member_register *m)
 {
-    return m->sighting_count > 0;
+    return m->change_count > 0;
 }
 
 // Whether the broker has accepted none of this agent's events for PACE_STUCK_S (rule R14).

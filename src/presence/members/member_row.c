@@ -9,7 +9,7 @@
 
 // --- The end of the topic ------------------------------------------------------------------------
 
-bool topic_says(const struct topic_end *topic, bool is_join)
+bool topic_ends_with(const struct topic_end *topic, bool is_join)
 {
     return topic->made_ms != 0 && !topic->is_doubted && topic->is_join == is_join;
 }
@@ -20,11 +20,11 @@ int64_t topic_next_ms(const struct topic_end *topic, int64_t now_ms)
     return MAX(now_ms, MAX(topic->acked_ms, claim_ms) + 1);
 }
 
-void topic_mend(struct topic_end *topic)
+void topic_normalize(struct topic_end *topic)
 {
     topic->acked_ms = MAX(topic->acked_ms, topic->made_ms);
     if (topic->claim.id == 0) {
-        topic->claim = (struct topic_claim){0};
+        topic->claim = (struct event_claim){0};
     } else {
         topic->claim.made_ms = MAX(topic->claim.made_ms, topic->made_ms + 1);
     }
@@ -36,7 +36,7 @@ static int64_t order_of(const struct topic_end *topic)
 }
 
 // A claim that has been published wins, so that its event keeps its identifier.
-static struct topic_claim merge_claims(struct topic_claim a, struct topic_claim b)
+static struct event_claim merge_claims(struct event_claim a, struct event_claim b)
 {
     if (a.id == b.id) {
         a.made_ms = MAX(a.made_ms, b.made_ms);
@@ -84,7 +84,7 @@ static struct topic_end merge_topics(const struct topic_end *a, const struct top
     return topic;
 }
 
-struct topic_end topic_acknowledge(const struct topic_end *topic, const struct topic_claim *claim,
+struct topic_end topic_acknowledge(const struct topic_end *topic, const struct event_claim *claim,
                                    uint32_t count, int64_t now_ms)
 {
     const struct topic_end event = {.made_ms = claim->made_ms,
@@ -106,7 +106,7 @@ static uint64_t state_order_of(const struct register_row *row)
     return (uint64_t)row->serial * (NAME_REASONS + 1) + kind;
 }
 
-static int insight_of(const struct register_row *row)
+static int leave_detail_of(const struct register_row *row)
 {
     if (row->state == NAME_FORGOTTEN) {
         return 2;
@@ -119,7 +119,7 @@ static int insight_of(const struct register_row *row)
 static bool knows_less(const struct register_row *later, const struct register_row *earlier,
                        int64_t gap_ns)
 {
-    if (later->state != NAME_OFFLINE || insight_of(earlier) <= insight_of(later)) {
+    if (later->state != NAME_OFFLINE || leave_detail_of(earlier) <= leave_detail_of(later)) {
         return false;
     }
     // A join lies between the two.

@@ -7,9 +7,9 @@
 
 #include "presence/register.h"
 
-enum { TOLD_ROW_MAX_BYTES = 255, TOLD_AGE_MAX_S = 365 * 86400 };
+enum { WIRE_ROW_MAX_BYTES = 255, WIRE_AGE_MAX_S = 365 * 86400 };
 
-struct told_row {
+struct wire_row {
     char name[REGISTER_NAME_BYTES];
     struct register_row row;
     uint32_t age_s;                    // for how long agents have run since the name has left
@@ -17,16 +17,16 @@ struct told_row {
 };
 
 // Whether the member's last event is certainly a join, or else certainly a leave.
-bool topic_says(const struct topic_end *topic, bool is_join);
+bool topic_ends_with(const struct topic_end *topic, bool is_join);
 
 // Returns a time that is later than all that `topic` knows of, whatever the clock says.
 int64_t topic_next_ms(const struct topic_end *topic, int64_t now_ms);
 
 // Puts the times of a stored or received `topic` into the order that the other functions keep.
-void topic_mend(struct topic_end *topic);
+void topic_normalize(struct topic_end *topic);
 
 // Returns `topic` after the broker has acknowledged the claim's event. `count` includes that event.
-struct topic_end topic_acknowledge(const struct topic_end *topic, const struct topic_claim *claim,
+struct topic_end topic_acknowledge(const struct topic_end *topic, const struct event_claim *claim,
                                    uint32_t count, int64_t now_ms);
 
 // Returns the row that both agents have afterwards. What is local to an agent comes from `own`.
@@ -37,9 +37,9 @@ struct register_row member_row_merge(const struct register_row *own,
 uint64_t member_row_hash(const struct register_row *row);
 
 // Returns the length.
-size_t member_row_encode(const struct told_row *told, uint8_t bytes[TOLD_ROW_MAX_BYTES]);
+size_t member_row_encode(const struct wire_row *wire, uint8_t bytes[WIRE_ROW_MAX_BYTES]);
 
 // Returns false if the row is malformed. Ignores what a later release has appended.
-bool member_row_decode(const uint8_t *bytes, size_t len, struct told_row *told);
+bool member_row_decode(const uint8_t *bytes, size_t len, struct wire_row *wire);
 
 #endif

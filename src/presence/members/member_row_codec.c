@@ -44,10 +44,10 @@ enum {
 };
 
 // Later times must remain for the successors of a row.
-#define TOLD_TIME_MAX_MS ((uint64_t)REGISTER_TIME_MAX_MS / 2)
+#define WIRE_TIME_MAX_MS ((uint64_t)REGISTER_TIME_MAX_MS / 2)
 
 // A number of 32 bits takes 5 bytes, a time or a serial 8, and the identifier 10.
-_Static_assert(REGISTER_NAME_BYTES + 5 * SERIAL + 8 * (NUMBERS - SERIAL) + 2 <= TOLD_ROW_MAX_BYTES,
+_Static_assert(REGISTER_NAME_BYTES + 5 * SERIAL + 8 * (NUMBERS - SERIAL) + 2 <= WIRE_ROW_MAX_BYTES,
                "a row must fit");
 
 static bool is_sent(const uint64_t numbers[NUMBERS], int index)
@@ -94,7 +94,7 @@ static void take_absences(const uint64_t numbers[NUMBERS], struct register_row *
         const uint64_t *parts = &numbers[ABSENCES + i * ABSENCE_NUMBERS];
         const uint64_t largest_ms =
             MAX(parts[ABSENCE_LEFT_MS], MAX(parts[ABSENCE_JOINED_MS], parts[ABSENCE_MISSING_MS]));
-        if (parts[ABSENCE_LEFT_MS] == 0 || largest_ms > TOLD_TIME_MAX_MS) {
+        if (parts[ABSENCE_LEFT_MS] == 0 || largest_ms > WIRE_TIME_MAX_MS) {
             return;
         }
         if (parts[ABSENCE_KIND] / 2 >= NAME_REASONS) {
@@ -108,20 +108,20 @@ static void take_absences(const uint64_t numbers[NUMBERS], struct register_row *
     }
 }
 
-size_t member_row_encode(const struct told_row *told, uint8_t bytes[TOLD_ROW_MAX_BYTES])
+size_t member_row_encode(const struct wire_row *wire, uint8_t bytes[WIRE_ROW_MAX_BYTES])
 {
-    const struct register_row *row = &told->row;
+    const struct register_row *row = &wire->row;
     const struct topic_end *topic = &row->topic;
-    const int flags = row->is_actord * IS_ACTORD + told->is_confirmed * IS_CONFIRMED +
+    const int flags = row->is_actord * IS_ACTORD + wire->is_confirmed * IS_CONFIRMED +
                       topic->is_join * IS_JOIN + topic->is_doubted * IS_DOUBTED +
                       (topic->claim.id != 0) * HAS_CLAIM + topic->claim.is_join * CLAIMS_JOIN +
-                      told->is_claim_fresh * IS_CLAIM_FRESH;
+                      wire->is_claim_fresh * IS_CLAIM_FRESH;
     uint64_t numbers[NUMBERS] = {[STATE] = row->state,
                                  [REASON] = row->reason,
                                  [FLAGS] = (uint64_t)flags,
                                  [TRAITS] = row->traits,
                                  [FOR_S] = row->for_s,
-                                 [AGE_S] = told->age_s,
+                                 [AGE_S] = wire->age_s,
                                  [COUNT] = topic->count,
                                  [SERIAL] = (uint64_t)row->serial,
                                  [ENDS_MS] = (uint64_t)row->expired_serial,
@@ -133,9 +133,9 @@ size_t member_row_encode(const struct told_row *told, uint8_t bytes[TOLD_ROW_MAX
                                  [CLAIM_SENT_MS] = (uint64_t)topic->claim.sent_ms,
                                  [CLAIM_ID] = topic->claim.id};
     add_absences(row, numbers);
-    size_t len = strlen(told->name);
+    size_t len = strlen(wire->name);
     bytes[0] = (uint8_t)len;
-    memcpy(bytes + 1, told->name, len++);
+    memcpy(bytes + 1, wire->name, len++);
     for (int i = 0; i < NUMBERS; i++) {
         if (!is_sent(numbers, i)) {
             continue;
@@ -171,7 +171,7 @@ static bool read_numbers(const uint8_t *at, const uint8_t *end, uint64_t numbers
 static bool are_valid(const uint64_t numbers[NUMBERS])
 {
     for (int i = SERIAL; i < CLAIM_ID; i++) {
-        if (numbers[i] > TOLD_TIME_MAX_MS) {
+        if (numbers[i] > WIRE_TIME_MAX_MS) {
             return false;
         }
     }
@@ -184,23 +184,23 @@ static bool are_valid(const uint64_t numbers[NUMBERS])
     return (numbers[FLAGS] & HAS_CLAIM) == 0 || numbers[CLAIM_ID] != 0;
 }
 
-bool member_row_decode(const uint8_t *bytes, size_t len, struct told_row *told)
+bool member_row_decode(const uint8_t *bytes, size_t len, struct wire_row *wire)
 {
     uint64_t numbers[NUMBERS] = {0};
     if (len == 0 || bytes[0] >= len) {
         return false;
     }
-    if (!register_parse_name((const char *)bytes + 1, bytes[0], told->name)) {
+    if (!register_parse_name((const char *)bytes + 1, bytes[0], wire->name)) {
         return false;
     }
     if (!read_numbers(bytes + 1 + bytes[0], bytes + len, numbers) || !are_valid(numbers)) {
         return false;
     }
     const uint64_t flags = numbers[FLAGS];
-    told->age_s = (uint32_t)MIN(numbers[AGE_S], TOLD_AGE_MAX_S);
-    told->is_confirmed = (flags & IS_CONFIRMED) != 0;
-    told->is_claim_fresh = (flags & IS_CLAIM_FRESH) != 0;
-    told->row = (struct register_row){.serial = (int64_t)numbers[SERIAL],
+    wire->age_s = (uint32_t)MIN(numbers[AGE_S], WIRE_AGE_MAX_S);
+    wire->is_confirmed = (flags & IS_CONFIRMED) != 0;
+    wire->is_claim_fresh = (flags & IS_CLAIM_FRESH) != 0;
+    wire->row = (struct register_row){.serial = (int64_t)numbers[SERIAL],
                                       .expired_serial = (int64_t)numbers[ENDS_MS],
                                       .since_ms = (int64_t)numbers[SINCE_MS],
                                       .seen_ms = (int64_t)numbers[SEEN_MS],
@@ -209,7 +209,7 @@ bool member_row_decode(const uint8_t *bytes, size_t len, struct told_row *told)
                                       .reason = (enum name_reason)numbers[REASON],
                                       .traits = (uint16_t)numbers[TRAITS],
                                       .is_actord = (flags & IS_ACTORD) != 0};
-    told->row.topic = (struct topic_end){.made_ms = (int64_t)numbers[MADE_MS],
+    wire->row.topic = (struct topic_end){.made_ms = (int64_t)numbers[MADE_MS],
                                          .acked_ms = (int64_t)numbers[ACKED_MS],
                                          .count = (uint32_t)numbers[COUNT],
                                          .is_join = (flags & IS_JOIN) != 0,
@@ -218,7 +218,7 @@ bool member_row_decode(const uint8_t *bytes, size_t len, struct told_row *told)
                                                    .made_ms = (int64_t)numbers[CLAIM_MADE_MS],
                                                    .sent_ms = (int64_t)numbers[CLAIM_SENT_MS],
                                                    .is_join = (flags & CLAIMS_JOIN) != 0}};
-    topic_mend(&told->row.topic);
-    take_absences(numbers, &told->row);
+    topic_normalize(&wire->row.topic);
+    take_absences(numbers, &wire->row);
     return true;
 }

@@ -7,36 +7,36 @@
 
 // --- Changes that the topic lacks ----------------------------------------------------------------
 
-int sightings_find(const struct member_register *m, uint64_t key)
+int changes_find(const struct member_register *m, uint64_t key)
 {
-    for (int i = 0; i < m->sighting_count; i++) {
-        if (m->sightings[i].key == key) {
+    for (int i = 0; i < m->change_count; i++) {
+        if (m->changes[i].key == key) {
             return i;
         }
     }
     return -1;
 }
 
-void sightings_remove(struct member_register *m, int position)
+void changes_remove(struct member_register *m, int position)
 {
-    m->sighting_count--;
-    memmove(&m->sightings[position], &m->sightings[position + 1],
-            (size_t)(m->sighting_count - position) * sizeof *m->sightings);
+    m->change_count--;
+    memmove(&m->changes[position], &m->changes[position + 1],
+            (size_t)(m->change_count - position) * sizeof *m->changes);
 }
 
-bool sightings_is_covered(const struct register_entry *entry, const struct sighting *sighting)
+bool changes_is_covered(const struct register_entry *entry, const struct observed_change *change)
 {
     const struct topic_end *topic = &entry->row.topic;
-    if (!topic_says(topic, sighting->is_join)) {
+    if (!topic_ends_with(topic, change->is_join)) {
         return false;
     }
     // The member has outlived that leave, and the row of its join may be lost.
-    if (sighting->outlived_ms == topic->made_ms) {
+    if (change->outlived_ms == topic->made_ms) {
         return false;
     }
     // The opposite event was claimed before the sighting.
-    if (topic->claim.id != 0 && topic->claim.is_join != sighting->is_join) {
-        if (topic->claim.made_ms <= sighting->time.ms) {
+    if (topic->claim.id != 0 && topic->claim.is_join != change->is_join) {
+        if (topic->claim.made_ms <= change->time.ms) {
             return false;
         }
     }
@@ -44,11 +44,11 @@ bool sightings_is_covered(const struct register_entry *entry, const struct sight
         return true;
     }
     // Rule T8: a member that was there after the interruption may have got a join during it.
-    if (!sighting->is_join && !entry->member.is_missed) {
+    if (!change->is_join && !entry->member.is_unheard) {
         return false;
     }
     // This agent may have published a later event in a run of which it has no files.
-    return entry->member.is_remembered;
+    return entry->member.has_stored_events;
 }
 
 // Rule T5: this agent has lost the rows of some events, which stand for its oldest sightings.
@@ -56,19 +56,19 @@ static void cover_lost_events(struct member_register *m, const struct register_e
                               const struct topic_end *topic)
 {
     for (int64_t lost = (int64_t)topic->count - entry->row.topic.count - 1; lost > 0; lost--) {
-        const int at = sightings_find(m, entry->key);
-        if (at < 0 || m->sightings[at].time.ms > topic->made_ms) {
+        const int at = changes_find(m, entry->key);
+        if (at < 0 || m->changes[at].time.ms > topic->made_ms) {
             return;
         }
-        sightings_remove(m, at);
+        changes_remove(m, at);
     }
 }
 
-static const struct sighting *last_sighting(const struct member_register *m, uint64_t key)
+static const struct observed_change *last_change(const struct member_register *m, uint64_t key)
 {
-    for (int i = m->sighting_count - 1; i >= 0; i--) {
-        if (m->sightings[i].key == key) {
-            return &m->sightings[i];
+    for (int i = m->change_count - 1; i >= 0; i--) {
+        if (m->changes[i].key == key) {
+            return &m->changes[i];
         }
     }
     return NULL;
@@ -102,12 +102,12 @@ void rows_set(struct member_register *m, struct register_entry *entry, struct re
     }
     if (row.topic.claim.id != old.topic.claim.id) {
         entry->member.claimed_ns = m->facts.now.ns;
-        entry->member.is_claimant = entry->member.is_claim_fresh = false;
+        entry->member.is_claim_own = entry->member.is_claim_fresh = false;
     }
     // Rule T5: an event stands for the oldest sighting, if that is of its kind.
-    const int at = sightings_find(m, entry->key);
-    if (at >= 0 && sightings_is_covered(entry, &m->sightings[at])) {
-        sightings_remove(m, at);
+    const int at = changes_find(m, entry->key);
+    if (at >= 0 && changes_is_covered(entry, &m->changes[at])) {
+        changes_remove(m, at);
     }
 }
 
@@ -162,7 +162,7 @@ bool rows_will_agree(const struct member_register *m, const struct register_entr
     if (!m->facts.has_topic) {
         return true;
     }
-    const struct sighting *last = last_sighting(m, entry->key);
+    const struct observed_change *last = last_change(m, entry->key);
     if (last != NULL) {
         return last->is_join == is_joined;
     }
@@ -170,7 +170,7 @@ bool rows_will_agree(const struct member_register *m, const struct register_entr
         return topic->claim.is_join == is_joined;
     }
     // A name that was never on the topic needs no leave.
-    return topic_says(topic, is_joined) || (topic->made_ms == 0 && !is_joined);
+    return topic_ends_with(topic, is_joined) || (topic->made_ms == 0 && !is_joined);
 }
 
 void rows_submit(struct member_register *m, struct register_entry *entry, enum name_reason reason)
@@ -185,21 +185,21 @@ void rows_submit(struct member_register *m, struct register_entry *entry, enum n
     if (!m->facts.has_topic) {
         return;
     }
-    struct sighting sighting = {
+    struct observed_change change = {
         .key = entry->key, .time = m->facts.now, .reason = reason, .is_join = is_join};
     if (!m->facts.is_ordered && reason == NAME_EXPIRED &&
         entry->observed.seen_ms > entry->row.topic.made_ms) {
-        sighting.outlived_ms = entry->row.topic.made_ms;
+        change.outlived_ms = entry->row.topic.made_ms;
     }
-    const struct sighting *last = last_sighting(m, entry->key);
-    if (last != NULL ? last->is_join == is_join : sightings_is_covered(entry, &sighting)) {
+    const struct observed_change *last = last_change(m, entry->key);
+    if (last != NULL ? last->is_join == is_join : changes_is_covered(entry, &change)) {
         return;
     }
-    if (m->sighting_count == SIGHTINGS_MAX) {
+    if (m->change_count == OBSERVED_CHANGES_MAX) {
         m->has_overflowed = true;
-        sightings_remove(m, 0);
+        changes_remove(m, 0);
     }
-    m->sightings[m->sighting_count++] = sighting;
+    m->changes[m->change_count++] = change;
 }
 
 void rows_adopt(struct member_register *m, struct register_entry *entry)
@@ -220,7 +220,7 @@ void rows_adopt(struct member_register *m, struct register_entry *entry)
     row.for_s = observed->state == NAME_ASLEEP ? observed->for_s : 0;
     // Rule T8: the last publishing agent reports its own stop, and the row of that may be lost.
     if (!m->facts.has_topic && row.reason == NAME_LEFT && (row.traits & TRAIT_TOPIC) != 0) {
-        row.topic.is_doubted |= row.topic.is_join && !ranks_has_peer(m, TRAIT_TOPIC);
+        row.topic.is_doubted |= row.topic.is_join && !agents_has_peer(m, TRAIT_TOPIC);
     }
     entry->member.changed_ns = 0;
     rows_set(m, entry, row);
@@ -269,11 +269,11 @@ static void keep_presence(const struct member_register *m, const struct register
 }
 
 static struct register_row merged(const struct member_register *m,
-                                  const struct register_entry *entry, const struct told_row *told)
+                                  const struct register_entry *entry, const struct wire_row *wire)
 {
-    struct register_row own = entry->row, other = told->row;
+    struct register_row own = entry->row, other = wire->row;
     // The claimant may have published its event, and failed before it could say so.
-    if (!entry->member.is_claimant && own.topic.made_ms < other.topic.made_ms) {
+    if (!entry->member.is_claim_own && own.topic.made_ms < other.topic.made_ms) {
         own.topic.claim.sent_ms = MAX(own.topic.claim.sent_ms, own.topic.claim.made_ms);
     }
     struct register_row row = member_row_merge(&own, &other, m->facts.gap_ns);
@@ -294,7 +294,7 @@ static void follow_state(struct member_register *m, struct register_entry *entry
     const struct register_row *row = &entry->row;
     if (entry->member.changed_ns != 0 && has_state(row, name_is_joined(entry->observed.state))) {
         entry->member.changed_ns = 0;
-        m->relieved_ns = m->facts.now.ns;
+        m->peer_progress_ns = m->facts.now.ns;
     }
     if (name_is_joined(row->state)) {
         return;
@@ -316,41 +316,41 @@ struct register_entry *rows_admit(struct member_register *m, const char *name)
     return register_add(&m->names, name);
 }
 
-void rows_take(struct member_register *m, const struct told_row *told)
+void rows_take(struct member_register *m, const struct wire_row *wire)
 {
-    struct register_entry *entry = rows_admit(m, told->name);
+    struct register_entry *entry = rows_admit(m, wire->name);
     if (entry == NULL) {
         return;
     }
-    const struct register_row old = entry->row, row = merged(m, entry, told);
+    const struct register_row old = entry->row, row = merged(m, entry, wire);
     const bool is_news = member_row_hash(&row) != member_row_hash(&old);
-    if (is_news && sightings_find(m, entry->key) >= 0) {
-        m->relieved_ns = m->facts.now.ns;
+    if (is_news && changes_find(m, entry->key) >= 0) {
+        m->peer_progress_ns = m->facts.now.ns;
     }
-    const bool is_same = member_row_hash(&row) == member_row_hash(&told->row);
+    const bool is_same = member_row_hash(&row) == member_row_hash(&wire->row);
     if (row.topic.made_ms != old.topic.made_ms) {
-        if (entry->member.is_confirmed && told->is_confirmed) {
+        if (entry->member.is_confirmed && wire->is_confirmed) {
             cover_lost_events(m, entry, &row.topic);
         }
-        entry->member.is_confirmed = told->is_confirmed;
-    } else if (row.topic.made_ms == told->row.topic.made_ms) {
-        entry->member.is_confirmed |= told->is_confirmed;
+        entry->member.is_confirmed = wire->is_confirmed;
+    } else if (row.topic.made_ms == wire->row.topic.made_ms) {
+        entry->member.is_confirmed |= wire->is_confirmed;
     }
     if (is_news || row.traits != old.traits || row.topic.acked_ms != old.topic.acked_ms ||
         row.topic.claim.sent_ms != old.topic.claim.sent_ms || row.topic.count != old.topic.count ||
         absences_differ(&row, &old)) {
         rows_set(m, entry, row);
     }
-    if (row.topic.claim.id == told->row.topic.claim.id) {
-        entry->member.is_claim_fresh |= told->is_claim_fresh;
+    if (row.topic.claim.id == wire->row.topic.claim.id) {
+        entry->member.is_claim_fresh |= wire->is_claim_fresh;
     }
     if (row.serial != old.serial) {
-        follow_state(m, entry, told->age_s);
+        follow_state(m, entry, wire->age_s);
     }
     // Rule T6: the sender of a row that loses gets the winner, but only from one agent.
-    if (is_same && !member_absence_is_news(&row, &told->row)) {
+    if (is_same && !member_absence_is_news(&row, &wire->row)) {
         register_clear_pending(&m->names, entry, PENDING_SHARE);
     } else {
-        rows_share(m, entry, ranks_response_ns(m));
+        rows_share(m, entry, agents_response_ns(m));
     }
 }

@@ -16,93 +16,93 @@ enum {
     FLAGS_AT = PREFIX_BYTES,
     SENT_AT = FLAGS_AT + 1,
     HEADER_BYTES = SENT_AT + TIME_BYTES,
-    RECORD_HEADER_BYTES = 2, // its type and its length
-    UNTIL_AT = TIME_BYTES,   // in a mute's record, after the stamp
+    TLV_HEADER_BYTES = 2,  // its type and its length
+    UNTIL_AT = TIME_BYTES, // in a mute's record, after the stamp
     ORIGIN_AT = UNTIL_AT + TIME_BYTES,
     STATE_AT = ORIGIN_AT + WORD_BYTES,
     MUTE_BYTES = STATE_AT + 1,
     DIGEST_BYTES = MUTE_BUCKETS * WORD_BYTES,
     MESSAGE_MAX_BYTES = 3900,
-    MESSAGE_MIN_BYTES = HEADER_BYTES + RECORD_HEADER_BYTES + DIGEST_BYTES,
+    MESSAGE_MIN_BYTES = HEADER_BYTES + TLV_HEADER_BYTES + DIGEST_BYTES,
 };
 
 enum {
-    UNSURE_GAPS = 3, // for the question, and for the response of one of the first agents
+    CATCH_UP_GAPS = 3, // for the question, and for the response of one of the first agents
     RETRIES_MAX = 8,
-    HURRY_GAPS = 2,
+    RESET_GAPS = 2,
     RANKS_PER_GAP = 4,
     MESSAGES_PER_GAP = 8,
     MESSAGES_AT_STOP = 32,
 };
 
 #define PAUSE_MAX_NS (100 * NS_PER_MS)
-#define UNSURE_MAX_NS (5 * NS_PER_MINUTE)
+#define CATCH_UP_MAX_NS (5 * NS_PER_MINUTE)
 #define INTERVAL_MAX_NS (60 * NS_PER_MINUTE)
 
 enum { HAS_MORE = 1 };
 enum { HAS_ENDED = 1, IS_ESTIMATED = 2 };
-enum record_type { RECORD_MUTE, RECORD_NAME, RECORD_QUESTION, RECORD_ANSWER };
+enum tlv_type { TLV_MUTE, TLV_NAME, TLV_REQUEST, TLV_RESPONSE };
 
 // --- When to ask ---------------------------------------------------------------------------------
 
-static bool is_unsure(const struct mute_exchange *x)
+static bool is_catching_up(const struct mute_exchange *x)
 {
-    return x->facts.now.ns < x->sure_ns;
+    return x->facts.now.ns < x->caught_up_ns;
 }
 
 // How long this agent leaves a message to those that rank before it.
 static int64_t response_ns(const struct mute_exchange *x)
 {
-    return x->facts.rank * x->facts.gap_ns / RANKS_PER_GAP;
+    return x->facts.agent_rank * x->facts.gap_ns / RANKS_PER_GAP;
 }
 
 // The question of an agent that is catching up cannot wait for many others.
-static int64_t question_time(const struct mute_exchange *x, int64_t wait_ns)
+static int64_t request_time(const struct mute_exchange *x, int64_t wait_ns)
 {
     int64_t delay_ns = response_ns(x);
-    if (is_unsure(x)) {
+    if (is_catching_up(x)) {
         delay_ns = MIN(delay_ns, x->facts.gap_ns / 2);
     }
     return x->facts.now.ns + wait_ns + delay_ns;
 }
 
-static void hurry(struct mute_exchange *x, int64_t wait_ns)
+static void reset_interval(struct mute_exchange *x, int64_t wait_ns)
 {
     x->interval_ns = x->facts.gap_ns;
-    x->question_ns = MIN(x->question_ns, question_time(x, wait_ns));
+    x->request_ns = MIN(x->request_ns, request_time(x, wait_ns));
 }
 
 // The interval doubles as in Trickle (RFC 6206). A group without mutes is silent.
-static void postpone_question(struct mute_exchange *x)
+static void postpone_request(struct mute_exchange *x)
 {
     x->interval_ns = MIN(2 * x->interval_ns, INTERVAL_MAX_NS);
-    x->question_ns = question_time(x, x->interval_ns);
+    x->request_ns = request_time(x, x->interval_ns);
     if (x->table.count == 0 || (x->table.in_force == 0 && x->interval_ns == INTERVAL_MAX_NS)) {
-        x->question_ns = REGISTER_NEVER;
+        x->request_ns = REGISTER_NEVER;
     }
 }
 
 static void resume(struct mute_exchange *x)
 {
     x->resumed_ns = x->facts.now.ns;
-    x->sure_ns = x->resumed_ns + UNSURE_GAPS * x->facts.gap_ns;
+    x->caught_up_ns = x->resumed_ns + CATCH_UP_GAPS * x->facts.gap_ns;
     x->retries = 0;
-    x->question_ns = REGISTER_NEVER;
-    hurry(x, x->facts.gap_ns / 2); // the others first see this agent join
+    x->request_ns = REGISTER_NEVER;
+    reset_interval(x, x->facts.gap_ns / 2); // the others first see this agent join
 }
 
 // Rule MU6. The limit keeps a faulty agent from silencing this one's alerts.
-static void stay_unsure(struct mute_exchange *x)
+static void extend_catch_up(struct mute_exchange *x)
 {
-    const int64_t sure_ns = x->facts.now.ns + UNSURE_GAPS * x->facts.gap_ns;
-    if (is_unsure(x)) {
-        x->sure_ns = MAX(x->sure_ns, MIN(sure_ns, x->resumed_ns + UNSURE_MAX_NS));
+    const int64_t caught_up_ns = x->facts.now.ns + CATCH_UP_GAPS * x->facts.gap_ns;
+    if (is_catching_up(x)) {
+        x->caught_up_ns = MAX(x->caught_up_ns, MIN(caught_up_ns, x->resumed_ns + CATCH_UP_MAX_NS));
     }
 }
 
 // --- Receiving -----------------------------------------------------------------------------------
 
-static void on_digest(struct mute_exchange *x, const uint8_t *bytes, size_t len, bool is_question)
+static void on_digest(struct mute_exchange *x, const uint8_t *bytes, size_t len, bool is_request)
 {
     uint32_t digest[MUTE_BUCKETS] = {0};
     for (size_t i = 0; i < MUTE_BUCKETS && (i + 1) * WORD_BYTES <= len; i++) {
@@ -111,17 +111,17 @@ static void on_digest(struct mute_exchange *x, const uint8_t *bytes, size_t len,
     if (!mute_table_compare(&x->table, digest)) {
         // One digest serves all agents that have the same.
         x->is_response_pending = false;
-        if (is_question) {
-            postpone_question(x);
+        if (is_request) {
+            postpone_request(x);
         }
         return;
     }
     // The answer lets the asker find the mutes that this agent lacks. It gets none in turn.
-    x->is_response_pending |= is_question;
-    if (is_unsure(x) && x->retries < RETRIES_MAX) {
+    x->is_response_pending |= is_request;
+    if (is_catching_up(x) && x->retries < RETRIES_MAX) {
         x->retries++;
-        stay_unsure(x);
-        hurry(x, x->facts.gap_ns);
+        extend_catch_up(x);
+        reset_interval(x, x->facts.gap_ns);
     }
 }
 
@@ -142,8 +142,8 @@ static bool read_mute(const uint8_t *bytes, size_t len, struct mute *mute)
 // An agent that catches up waits for the rest, and so do those that owe the same mutes.
 static void await_more(struct mute_exchange *x)
 {
-    stay_unsure(x);
-    x->question_ns = MAX(x->question_ns, question_time(x, x->facts.gap_ns));
+    extend_catch_up(x);
+    x->request_ns = MAX(x->request_ns, request_time(x, x->facts.gap_ns));
     if (x->share_ns != 0 && !x->has_command) {
         x->share_ns = MAX(x->share_ns, x->facts.now.ns + response_ns(x));
     }
@@ -157,21 +157,21 @@ static void receive(struct mute_exchange *x, const uint8_t *message, size_t len)
     const int64_t sent_ms = (int64_t)be_load(message + SENT_AT, TIME_BYTES);
     struct mute mute = {0};
     bool has_mute = false;
-    for (size_t at = HEADER_BYTES; at + RECORD_HEADER_BYTES <= len;) {
+    for (size_t at = HEADER_BYTES; at + TLV_HEADER_BYTES <= len;) {
         const uint8_t type = message[at], size = message[at + 1];
-        const uint8_t *bytes = message + at + RECORD_HEADER_BYTES;
+        const uint8_t *bytes = message + at + TLV_HEADER_BYTES;
         char name[REGISTER_NAME_BYTES];
-        at += RECORD_HEADER_BYTES + size;
+        at += TLV_HEADER_BYTES + size;
         if (at > len) {
             break;
         }
-        if (type == RECORD_QUESTION || type == RECORD_ANSWER) {
-            on_digest(x, bytes, size, type == RECORD_QUESTION);
+        if (type == TLV_REQUEST || type == TLV_RESPONSE) {
+            on_digest(x, bytes, size, type == TLV_REQUEST);
             break;
         }
-        if (type == RECORD_MUTE) {
+        if (type == TLV_MUTE) {
             has_mute = read_mute(bytes, size, &mute);
-        } else if (type == RECORD_NAME && has_mute &&
+        } else if (type == TLV_NAME && has_mute &&
                    register_parse_name((const char *)bytes, size, name)) {
             mute_table_merge(&x->table, name, mute, sent_ms);
         }
@@ -195,13 +195,13 @@ static struct draft new_draft(const struct mute_exchange *x)
 }
 
 // Returns the place for the record's content.
-static uint8_t *add_record(struct draft *draft, enum record_type type, size_t len)
+static uint8_t *add_tlv(struct draft *draft, enum tlv_type type, size_t len)
 {
-    uint8_t *record = draft->bytes + draft->len;
-    record[0] = (uint8_t)type;
-    record[1] = (uint8_t)len;
-    draft->len += RECORD_HEADER_BYTES + len;
-    return record + RECORD_HEADER_BYTES;
+    uint8_t *tlv = draft->bytes + draft->len;
+    tlv[0] = (uint8_t)type;
+    tlv[1] = (uint8_t)len;
+    draft->len += TLV_HEADER_BYTES + len;
+    return tlv + TLV_HEADER_BYTES;
 }
 
 // Returns false if the entry does not fit. The names of one command share the record of their mute.
@@ -210,12 +210,12 @@ static bool add_entry(struct draft *draft, const struct mute_entry *entry)
     const struct mute *mute = &entry->mute;
     const size_t name_len = strlen(entry->name);
     const bool is_shared = draft->mute != NULL && mute_equals(draft->mute, mute);
-    const size_t mute_len = is_shared ? 0 : RECORD_HEADER_BYTES + MUTE_BYTES;
-    if (draft->len + mute_len + RECORD_HEADER_BYTES + name_len > draft->limit) {
+    const size_t mute_len = is_shared ? 0 : TLV_HEADER_BYTES + MUTE_BYTES;
+    if (draft->len + mute_len + TLV_HEADER_BYTES + name_len > draft->limit) {
         return false;
     }
     if (!is_shared) {
-        uint8_t *bytes = add_record(draft, RECORD_MUTE, MUTE_BYTES);
+        uint8_t *bytes = add_tlv(draft, TLV_MUTE, MUTE_BYTES);
         be_store(bytes, (uint64_t)mute->stamp_ms, TIME_BYTES);
         be_store(bytes + UNTIL_AT, (uint64_t)mute->until_ms, TIME_BYTES);
         be_store(bytes + ORIGIN_AT, mute->origin, WORD_BYTES);
@@ -223,21 +223,21 @@ static bool add_entry(struct draft *draft, const struct mute_entry *entry)
             (uint8_t)(mute->has_ended * HAS_ENDED + mute->is_estimated * IS_ESTIMATED);
         draft->mute = mute;
     }
-    memcpy(add_record(draft, RECORD_NAME, name_len), entry->name, name_len);
+    memcpy(add_tlv(draft, TLV_NAME, name_len), entry->name, name_len);
     return true;
 }
 
 // Returns false if it does not fit. The zeros at its end are left out.
-static bool add_digest(const struct mute_exchange *x, struct draft *draft, enum record_type type)
+static bool add_digest(const struct mute_exchange *x, struct draft *draft, enum tlv_type type)
 {
     size_t count = MUTE_BUCKETS;
     while (count > 0 && x->table.digest[count - 1] == 0) {
         count--;
     }
-    if (draft->len + RECORD_HEADER_BYTES + count * WORD_BYTES > draft->limit) {
+    if (draft->len + TLV_HEADER_BYTES + count * WORD_BYTES > draft->limit) {
         return false;
     }
-    uint8_t *bytes = add_record(draft, type, count * WORD_BYTES);
+    uint8_t *bytes = add_tlv(draft, type, count * WORD_BYTES);
     for (size_t i = 0; i < count; i++) {
         be_store(bytes + i * WORD_BYTES, x->table.digest[i], WORD_BYTES);
     }
@@ -266,16 +266,16 @@ static void share(struct mute_exchange *x)
         mute_table_clear_pending(&x->table, entry);
     }
     if (entry == NULL && x->is_response_pending) {
-        x->is_response_pending = !add_digest(x, &draft, RECORD_ANSWER);
+        x->is_response_pending = !add_digest(x, &draft, TLV_RESPONSE);
     }
     send_draft(x, &draft);
 }
 
 // An observer does not ask, so the questions of the others repeat all entries in turn.
-static void ask(struct mute_exchange *x)
+static void send_request(struct mute_exchange *x)
 {
     struct draft draft = new_draft(x);
-    draft.limit -= RECORD_HEADER_BYTES + DIGEST_BYTES;
+    draft.limit -= TLV_HEADER_BYTES + DIGEST_BYTES;
     uint32_t position = x->position;
     const struct mute_entry *entry;
     while ((entry = mute_table_next(&x->table, &position)) != NULL && add_entry(&draft, entry)) {
@@ -284,13 +284,13 @@ static void ask(struct mute_exchange *x)
     if (entry == NULL) {
         x->position = 0;
     }
-    draft.limit += RECORD_HEADER_BYTES + DIGEST_BYTES;
-    add_digest(x, &draft, RECORD_QUESTION);
+    draft.limit += TLV_HEADER_BYTES + DIGEST_BYTES;
+    add_digest(x, &draft, TLV_REQUEST);
     send_draft(x, &draft);
-    postpone_question(x);
+    postpone_request(x);
 }
 
-static bool may_tell(const struct mute_exchange *x)
+static bool may_send(const struct mute_exchange *x)
 {
     // An operator who gives an observer a command wants the others to know.
     if (x->facts.is_observer && !x->was_commanded) {
@@ -301,11 +301,11 @@ static bool may_tell(const struct mute_exchange *x)
 
 static int64_t send_ns(const struct mute_exchange *x)
 {
-    if (!may_tell(x)) {
+    if (!may_send(x)) {
         return REGISTER_NEVER;
     }
     const int64_t free_ns = x->sent_ns + MIN(x->facts.gap_ns / MESSAGES_PER_GAP, PAUSE_MAX_NS);
-    return MAX(free_ns, has_pending_share(x) ? x->share_ns : x->question_ns);
+    return MAX(free_ns, has_pending_share(x) ? x->share_ns : x->request_ns);
 }
 
 static void send_due(struct mute_exchange *x)
@@ -315,9 +315,9 @@ static void send_due(struct mute_exchange *x)
     }
     if (has_pending_share(x)) {
         share(x);
-        stay_unsure(x); // its question has to wait
+        extend_catch_up(x); // its question has to wait
     } else {
-        ask(x);
+        send_request(x);
     }
 }
 
@@ -355,7 +355,7 @@ static void plan(struct mute_exchange *x)
     // Some agent may have missed the change.
     if (memcmp(x->digest, x->table.digest, sizeof x->digest) != 0) {
         memcpy(x->digest, x->table.digest, sizeof x->digest);
-        hurry(x, HURRY_GAPS * x->facts.gap_ns);
+        reset_interval(x, RESET_GAPS * x->facts.gap_ns);
     }
     if (!has_pending_share(x)) {
         x->share_ns = 0;
@@ -379,7 +379,7 @@ int64_t mute_exchange_step(struct mute_exchange *x, const struct mute_input *inp
     case MUTE_INPUT_JOIN:
         // Its question may be lost, and after a partition it has none.
         if (x->table.count > 0) {
-            hurry(x, x->facts.gap_ns);
+            reset_interval(x, x->facts.gap_ns);
         }
         break;
     case MUTE_INPUT_MUTE:
@@ -387,7 +387,7 @@ int64_t mute_exchange_step(struct mute_exchange *x, const struct mute_input *inp
         on_command(x, input);
         break;
     case MUTE_INPUT_STOP:
-        for (int i = 0; i < MESSAGES_AT_STOP && may_tell(x) && has_pending_share(x); i++) {
+        for (int i = 0; i < MESSAGES_AT_STOP && may_send(x) && has_pending_share(x); i++) {
             share(x);
         }
         break;

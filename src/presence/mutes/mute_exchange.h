@@ -10,7 +10,7 @@ struct mute_facts {
     struct register_time now;
     int64_t gap_ns;
     size_t tell_max; // the largest application message
-    int rank;        // rule T4
+    int agent_rank;  // rule T4
     bool is_linked;
     bool is_observer; // it only listens, and may lack the right to write
 };
@@ -22,11 +22,11 @@ struct mute_exchange {
     void (*tell)(void *context, const uint8_t *message, size_t len);
     void *context;
 
-    int64_t stepped_ns; // the last step with a link; 0: there is no link
-    int64_t resumed_ns; // the end of the last interruption
-    int64_t sure_ns;    // until then, other agents may have mutes that this one has missed
-    int retries;        // of the question, since that interruption
-    int64_t question_ns, interval_ns;
+    int64_t stepped_ns;   // the last step with a link; 0: there is no link
+    int64_t resumed_ns;   // the end of the last interruption
+    int64_t caught_up_ns; // until then, other agents may have mutes that this one has missed
+    int retries;          // of the question, since that interruption
+    int64_t request_ns, interval_ns;
     int64_t share_ns; // when this agent begins to send what it owes; 0: it owes nothing
     int64_t sent_ns;
     bool is_response_pending;
@@ -59,9 +59,9 @@ struct mute_input {
 int64_t mute_exchange_step(struct mute_exchange *x, const struct mute_input *input);
 
 // Rule MU6: whether this agent has had the time to learn the mutes that it has missed.
-static inline bool mute_exchange_is_sure(const struct mute_exchange *x, int64_t now_ns)
+static inline bool mute_exchange_is_caught_up(const struct mute_exchange *x, int64_t now_ns)
 {
-    return x->stepped_ns != 0 && now_ns >= x->sure_ns;
+    return x->stepped_ns != 0 && now_ns >= x->caught_up_ns;
 }
 
 #endif

@@ -35,7 +35,7 @@ struct station_publisher_ops {
     bool (*publish)(void *context, const struct register_entry *entry);
     // Reports the row's join or leave to this agent's own hooks and readers. `is_initial`: nothing
     // has happened, but a new agent learns the fleet.
-    void (*announce)(void *context, const struct register_entry *entry, bool is_initial);
+    void (*emit)(void *context, const struct register_entry *entry, bool is_initial);
     // Sends the time through the subscription to the reports, for station_publisher_echo().
     void (*probe)(void *context, int64_t now_ns);
     // Begins or ends the subscription to the state topics, for station_publisher_read().

@@ -73,7 +73,7 @@ static bool verify(struct station_publisher *p, struct register_entry *entry)
         return false;
     }
     if (entry->row.state != NAME_FORGOTTEN) {
-        p->ops->announce(names->context, entry, true);
+        p->ops->emit(names->context, entry, true);
     }
     return true;
 }

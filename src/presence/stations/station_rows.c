@@ -57,10 +57,10 @@ static void set_row(struct station_publisher *p, struct register_entry *entry,
         bool is_news = row->is_event_pending && row->seen_ms != 0;
         bool is_initial = p->is_new && entry->row.state == NAME_UNKNOWN && !is_news;
         // A name that is removed leaves first.
-        struct register_row announced = *row;
-        announced.state = row->state == NAME_FORGOTTEN ? NAME_OFFLINE : row->state;
-        register_set_row(names, entry, &announced, p->stations->now);
-        p->ops->announce(names->context, entry, is_initial);
+        struct register_row emitted = *row;
+        emitted.state = row->state == NAME_FORGOTTEN ? NAME_OFFLINE : row->state;
+        register_set_row(names, entry, &emitted, p->stations->now);
+        p->ops->emit(names->context, entry, is_initial);
         end_verification(names, entry);
     }
     register_set_row(names, entry, row, p->stations->now);

@@ -46,7 +46,7 @@ static void step_members(struct agent *agent, struct member_input input)
     struct member_facts *facts = &agent->members.facts;
     agent->has_link_failed &= member_register_awaits_broker(&agent->members);
     if (site.is_up) {
-        facts->proven_ns = site.now_ns;
+        facts->acked_request_ns = site.now_ns;
     }
     facts->now = time_of(agent);
     facts->is_connected = facts->is_linked;
@@ -239,7 +239,7 @@ static void publish_member(void *context, const struct change *change)
     }
 }
 
-static void announce_member(void *context, const struct change *change)
+static void emit_member(void *context, const struct change *change)
 {
     struct agent *agent = context;
     absences_judge(agent, agent_entry(agent, number_of(change->member)));
@@ -332,11 +332,11 @@ void agent_start(struct agent *agent)
     static const struct register_ops register_ops = {.write_state = write_state};
     static const struct station_publisher_ops station_ops = {send_rows, publish_station,
                                                              announce_station, probe, read_states};
-    static const struct member_register_ops member_ops = {announce_member, ignore, tell,
+    static const struct member_register_ops member_ops = {emit_member, ignore, tell,
                                                           publish_member};
     const size_t kept = offsetof(struct agent, connect_ns);
     trace(agent->name, "starts", "");
-    memset((char *)agent + kept, 0, offsetof(struct agent, members.sightings) - kept);
+    memset((char *)agent + kept, 0, offsetof(struct agent, members.changes) - kept);
     agent->is_running = true;
     agent->overdue_ns = agent->members_ns = REGISTER_NEVER;
     agent->station_register =
@@ -460,7 +460,7 @@ static void on_packet(struct agent *agent, const struct packet *packet)
 static void run_members(struct agent *agent)
 {
     FOR_ENTRIES (entry, table_of(agent, false)) {
-        bool is_doubted = entry->member.differs_ns != 0 || entry->member.is_missed;
+        bool is_doubted = entry->member.differs_ns != 0 || entry->member.is_unheard;
         if (is_doubted && agent->first == agent->end && agent->members.facts.is_linked &&
             is_in_group(number_of(entry->name))) {
             step_members(agent, (struct member_input){MEMBER_INPUT_STATUS, entry->name,
@@ -509,7 +509,8 @@ void agent_step(struct agent *agent)
 
 static bool are_members_idle(const struct member_register *members)
 {
-    if (members->is_starting || site.now_ns < members->sure_ns || members->exchange.share_ns != 0) {
+    if (members->is_starting || site.now_ns < members->caught_up_ns ||
+        members->exchange.share_ns != 0) {
         return false;
     }
     FOR_ENTRIES (entry, &members->names) {
@@ -520,7 +521,7 @@ static bool are_members_idle(const struct member_register *members)
             return false;
         }
     }
-    return !member_register_has_news(members);
+    return !member_register_has_unpublished(members);
 }
 
 bool agent_is_idle(const struct agent *agent)
