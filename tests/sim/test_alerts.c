@@ -81,7 +81,7 @@ static void play(int kind, uint64_t seed)
 {
     static const int lengths[] = {5, 60, 900};
     open_world(seed, 1 + (int)(seed % AGENTS_MAX));
-    const int pace = 60 + draw(600), keepers = 1 + draw(4);
+    const int pace = 60 + draw(600), station_agents = 1 + draw(4);
     const bool is_interval_set = draw(4) == 0;
     world.grace = pace % 5 == 0 ? 0 : GRACE;
     world.latency = draw(4) == 0 ? draw(30) : 0;
@@ -91,7 +91,7 @@ static void play(int kind, uint64_t seed)
         a->facts.times.is_interval_set = is_interval_set;
         if ((kind & DIFFERING) != 0) {
             a->extra = draw(3) == 0 ? OLD : 0;
-            a->has_stations = draw(5) < keepers;
+            a->has_stations = draw(5) < station_agents;
         }
     }
     int outage_ends = 0;
@@ -544,11 +544,11 @@ TEST(good_news_waits)
     const int due = world.now + 1 + WAIT;
     run_for(QUIET);
     expect(world.messages == 5 && world.last.time == due, "an alarm that is gathering");
-    world.wavering = world.dead;
+    world.leave_pending = world.dead;
     world.dead = 0;
     run_for(QUIET);
     expect(world.messages == 5, "a leave that is pending");
-    world.wavering = 0;
+    world.leave_pending = 0;
     run_for(2);
     expect(world.messages == 6, "and no longer");
 }
@@ -677,7 +677,7 @@ static void wake_briefly(unsigned name)
 {
     world.dead &= ~name;
     run_for(5);
-    world.wavering = name;
+    world.leave_pending = name;
     run_for(WAIT);
 }
 
@@ -687,10 +687,10 @@ TEST(name_is_not_back_while_its_leave_is_pending, .loops = 2)
     world.dead = STATION;
     run_for(QUIET);
     wake_briefly(STATION);
-    world.wavering = 0;
+    world.leave_pending = 0;
     be_away(STATION, QUIET, 0);
     wake_briefly(STATION);
-    world.wavering = 0;
+    world.leave_pending = 0;
     world.dead = STATION;
     run_for(QUIET);
     expect(world.messages == 2, "short returns are no news");
@@ -698,7 +698,7 @@ TEST(name_is_not_back_while_its_leave_is_pending, .loops = 2)
     world.dead = STATION << 1;
     run_for(2 * WAIT);
     expect(world.messages == 3 && world.last.back == 0, "another message does not call it back");
-    world.wavering = 0;
+    world.leave_pending = 0;
     world.dead |= _i == 0 ? STATION : 0;
     run_for(QUIET);
     expect(world.messages == 4 && is_true(), "the outcome is told");

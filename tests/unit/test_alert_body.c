@@ -78,7 +78,7 @@ static void report(const char *name, int ago_s)
     const int64_t since_ns = times.now_ns - ago_s * NS_PER_S;
     alert_name_init(record, name);
     alert_name_note(record, &times, ALERT_MISSING, since_ns);
-    follower.reader.told[record - records.records] = ALERT_LISTED;
+    follower.knowledge.reported[record - records.records] = ALERT_LISTED;
 }
 
 // Gives the row an absence that has ended now.
@@ -97,7 +97,7 @@ static void survey(void)
     alert_names_survey(&records, &(struct alert_survey){.self = "a",
                                                         .times = &times,
                                                         .now_ms = NOW_MS,
-                                                        .covered_ns = follower.reader.covered_ns,
+                                                        .covered_ns = follower.knowledge.covered_ns,
                                                         .is_caught_up = true});
 }
 
@@ -128,13 +128,13 @@ static void set_up(void)
     body = NULL;
     times = (struct alert_times){
         .now_ns = NOW_MS * NS_PER_MS, .wait_ns = 30 * NS_PER_S, .interval_ns = 360 * NS_PER_S};
-    follower = (struct alert_follower){.reader.covered_ns = times.now_ns - NS_PER_S};
+    follower = (struct alert_follower){.knowledge.covered_ns = times.now_ns - NS_PER_S};
     alert_names_init(&records, 1);
     alert_names_attach(&records, &follower);
     request = (struct alert_request){.group_name = "g",
                                      .node = "a",
                                      .names = &records,
-                                     .reader = &follower.reader,
+                                     .knowledge = &follower.knowledge,
                                      .times = &times,
                                      .has_broker = true};
 }

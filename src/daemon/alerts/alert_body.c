@@ -12,7 +12,7 @@ enum { FORGOTTEN_BYTES = 1700, MUTED_BYTES = 1750, STILL_BYTES = 1800 };
 struct survey {
     const struct alert_request *request;
     uint32_t total, excused, away, unstable, unmuted, still;
-    uint32_t wavering; // of the names that the receiver misses
+    uint32_t leave_pending; // of the names that the receiver misses
     struct ranking missing, gone, back, forgotten, ended, muted;
     struct alert_text text;
 };
@@ -55,7 +55,7 @@ static void survey_register(struct survey *survey)
     const struct alert_request *request = survey->request;
     const int64_t reminder_ns = alert_reminder_ns(request->names->muted_ns, request->times->now_ns);
     const bool names_mutes =
-        alert_shows_changes(request) && reminder_ns > request->reader->covered_ns;
+        alert_shows_changes(request) && reminder_ns > request->knowledge->covered_ns;
     struct name_view view;
     for (struct name_cursor at = {0}; register_walk(request->group, &at, &view);) {
         survey_name(survey, &view, alert_items_of(request, &view));
@@ -65,17 +65,17 @@ static void survey_register(struct survey *survey)
     }
 }
 
-static void survey_told(struct survey *survey)
+static void survey_reported(struct survey *survey)
 {
     const struct alert_request *request = survey->request;
     for (uint32_t i = 0; i < request->names->count; i++) {
         const struct alert_name *name = &request->names->records[i];
-        if (request->reader->told[i] == ALERT_UNTOLD) {
+        if (request->knowledge->reported[i] == ALERT_UNREPORTED) {
             continue;
         }
-        survey->wavering += name->status == ALERT_WAVERING;
+        survey->leave_pending += name->status == ALERT_LEAVE_PENDING;
         if (name->status == ALERT_FORGOTTEN) {
-            ranking_add(&survey->forgotten, name->text, name->spells[0].began_ns);
+            ranking_add(&survey->forgotten, name->text, name->periods[0].began_ns);
         }
     }
 }
@@ -89,7 +89,8 @@ static void write_headline(struct survey *survey)
     const uint32_t missing = survey->missing.count, unheard = request->names->missing.unheard;
     struct alert_text *text = &survey->text;
     // A name that was dropped, that is muted and offline, or that is not back, is not there either.
-    const bool are_all_there = survey->forgotten.count + survey->excused + survey->wavering == 0;
+    const bool are_all_there =
+        survey->forgotten.count + survey->excused + survey->leave_pending == 0;
     if (missing > 0) {
         alert_text_add(text, "%" PRIu32 " of %" PRIu32 " %s missing.", missing, survey->total,
                        missing == 1 ? "is" : "are");
@@ -176,7 +177,7 @@ json_t *alert_body(const struct alert_request *request)
     struct survey survey = {.request = request};
     survey_register(&survey);
     if (alert_shows_changes(request)) {
-        survey_told(&survey);
+        survey_reported(&survey);
     }
     write_text(&survey);
     json_t *body = json_pack("{ss si si si so so so}", "text", survey.text.bytes, "missing",

@@ -12,7 +12,7 @@ struct alert_request {
     const struct agent_group *group;
     const char *group_name, *node;
     const struct alert_names *names; // surveyed since the register's last change
-    const struct alert_reader *reader;
+    const struct alert_knowledge *knowledge;
     const struct alert_times *times;
     const char *blindness;             // why this agent cannot hear, or NULL
     struct alert_word server, failure; // which it cannot hear, and the error; both may be empty

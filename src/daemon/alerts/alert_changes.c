@@ -76,7 +76,7 @@ static unsigned items_at(const struct alert_request *request, uint32_t index)
     const struct alert_name *records = request->names->records;
     unsigned items = 0;
     if (alert_shows_changes(request)) {
-        items = alert_items(request->reader, records, index, request->times);
+        items = alert_items(request->knowledge, records, index, request->times);
     }
     if (records[index].status != ALERT_MISSING && records[index].status != ALERT_STOPPED) {
         return items;
@@ -98,36 +98,37 @@ unsigned alert_items_of(const struct alert_request *request, const struct name_v
 }
 
 // Returns the spell that the sentence is about, or NULL if it gives no length.
-static const struct alert_spell *spell_of(const struct sentence *sentence,
-                                          const struct alert_name *name)
+static const struct alert_period *period_of(const struct sentence *sentence,
+                                            const struct alert_name *name)
 {
     const struct alert_request *request = sentence->request;
     if (sentence->items == ALERT_ITEM_WAS_AWAY) {
         return &name->away;
     }
     // After several absences, no single length describes a return.
-    const struct alert_spell *told = alert_told_spell(request->reader, name, request->times);
-    return sentence->items == ALERT_ITEM_BACK && told == &name->spells[0] ? told : NULL;
+    const struct alert_period *reported =
+        alert_reported_period(request->knowledge, name, request->times);
+    return sentence->items == ALERT_ITEM_BACK && reported == &name->periods[0] ? reported : NULL;
 }
 
 static struct account account_of(const struct sentence *sentence, const struct alert_name *name,
                                  const struct name_view *view)
 {
-    const struct alert_spell *spell = spell_of(sentence, name);
+    const struct alert_period *period = period_of(sentence, name);
     struct account account = {.seconds = UNKNOWN_LENGTH};
-    if (spell == NULL) {
+    if (period == NULL) {
         return account;
     }
-    account.seconds = (spell->ended_ns - spell->began_ns) / NS_PER_S;
+    account.seconds = (period->ended_ns - period->began_ns) / NS_PER_S;
     // No row has an expected name's first absence, and a member's row may lag.
     const struct absence *absence = view->entry != NULL ? &view->entry->row.absences[0] : NULL;
     if (absence == NULL || absence->left_ms == 0 || absence->is_open) {
         return account;
     }
-    if (spell->began_ns == name->spells[0].began_ns) {
+    if (period->began_ns == name->periods[0].began_ns) {
         account.cause = absence->cause;
         // A past absence counts only the time in which the name was missing.
-        if (sentence->items == ALERT_ITEM_BACK || !spell->follows_mute) {
+        if (sentence->items == ALERT_ITEM_BACK || !period->follows_mute) {
             account.seconds =
                 absence->missing_ms != 0 ? absence->missing_ms / MS_PER_S : UNKNOWN_LENGTH;
         }
@@ -221,7 +222,7 @@ static bool has_returned_too(const struct sentence *sentence, const struct name_
         return false;
     }
     const struct alert_name *name = alert_names_find(request->names, view);
-    return name != NULL && name->spells[0].ended_ns > request->reader->covered_ns;
+    return name != NULL && name->periods[0].ended_ns > request->knowledge->covered_ns;
 }
 
 // Yields the names that are meant, without a walk of the whole register. Start with `*index` at 0.

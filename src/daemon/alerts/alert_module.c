@@ -113,14 +113,14 @@ static void update_news(struct receiver *to, const struct alert_times *times)
 {
     struct group_alerts *alerts = to->alerts;
     const struct alert_names *names = &alerts->names;
-    struct alert_reader *reader = &to->follower.reader;
+    struct alert_knowledge *knowledge = &to->follower.knowledge;
     if (to->has_news || !names->is_current) {
         return;
     }
-    if (alert_reader_follow(reader, names->records, names->count, &to->sender.last, times)) {
+    if (alert_knowledge_update(knowledge, names->records, names->count, &to->sender.last, times)) {
         alerts->is_unsaved = true;
     }
-    to->news = alert_news_survey(reader, names->records, names->count, names->muted_ns, times);
+    to->news = alert_news_survey(knowledge, names->records, names->count, names->muted_ns, times);
     to->has_news = true;
     alerts->review_ns = MIN(alerts->review_ns, to->news.review_ns);
 }
@@ -154,7 +154,7 @@ static char *compose(const struct receiver *to, const struct alert_times *times,
                                     .group_name = group->settings->name,
                                     .node = actor_link_name(group->agent->link),
                                     .names = &to->alerts->names,
-                                    .reader = &to->follower.reader,
+                                    .knowledge = &to->follower.knowledge,
                                     .times = times,
                                     .blindness = register_blindness(group),
                                     .test = test,
@@ -180,7 +180,7 @@ static char *compose(const struct receiver *to, const struct alert_times *times,
 
 static struct alert_record record_of(struct receiver *to, const struct alert_times *times)
 {
-    return (struct alert_record){to->key, &to->sender.last, &to->follower.reader,
+    return (struct alert_record){to->key, &to->sender.last, &to->follower.knowledge,
                                  &to->alerts->names, times};
 }
 
@@ -216,9 +216,9 @@ static int64_t step(struct receiver *to, const struct alert_times *times, struct
                                       .is_hearing = register_blindness(group) == NULL,
                                       .is_caught_up =
                                           names->is_current && register_is_caught_up(group),
-                                      .sees_keeper = names->sees_keeper,
+                                      .sees_station_agent = names->sees_station_agent,
                                       .is_muted = register_is_muted(group, self),
-                                      .keepers = names->keepers,
+                                      .station_agents = names->station_agents,
                                       .agents_before = names->agents_before,
                                       .missing = names->missing,
                                       .news = to->news};
@@ -374,7 +374,7 @@ static struct receiver *new_receiver(struct group_alerts *alerts, const struct h
     const struct alert_times times = times_of(alerts->group);
     const struct alert_record record = record_of(to, &times);
     alert_sender_init(&to->sender, &times, random_seed());
-    to->follower.reader.covered_ns = to->sender.last.covered_ns;
+    to->follower.knowledge.covered_ns = to->sender.last.covered_ns;
     alert_record_decode(file, &record);
     return to;
 }

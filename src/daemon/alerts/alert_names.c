@@ -37,11 +37,12 @@ static bool grow(struct alert_names *names)
 {
     const uint32_t capacity = MAX(2 * names->capacity, (uint32_t)CAPACITY_MIN);
     for (struct alert_follower *at = names->followers; at != NULL; at = at->next) {
-        enum alert_told *told = realloc(at->reader.told, capacity * sizeof *told);
-        if (told == NULL) {
+        enum alert_reported *reported =
+            realloc(at->knowledge.reported, capacity * sizeof *reported);
+        if (reported == NULL) {
             return false;
         }
-        at->reader.told = told;
+        at->knowledge.reported = reported;
     }
     struct alert_name *records = realloc(names->records, capacity * sizeof *records);
     if (records == NULL) {
@@ -78,7 +79,7 @@ struct alert_name *alert_names_add(struct alert_names *names, const char *name)
         return record;
     }
     for (struct alert_follower *at = names->followers; at != NULL; at = at->next) {
-        at->reader.told[names->count] = ALERT_UNTOLD;
+        at->knowledge.reported[names->count] = ALERT_UNREPORTED;
     }
     record = &names->records[names->count];
     alert_name_init(record, name);
@@ -86,10 +87,10 @@ struct alert_name *alert_names_add(struct alert_names *names, const char *name)
     return record;
 }
 
-static bool is_told(const struct alert_names *names, uint32_t index)
+static bool is_reported(const struct alert_names *names, uint32_t index)
 {
     for (const struct alert_follower *at = names->followers; at != NULL; at = at->next) {
-        if (at->reader.told[index] != ALERT_UNTOLD) {
+        if (at->knowledge.reported[index] != ALERT_UNREPORTED) {
             return true;
         }
     }
@@ -100,13 +101,13 @@ static void delete_idle(struct alert_names *names, int64_t horizon_ns)
 {
     const uint32_t before = names->count;
     for (uint32_t i = 0; i < names->count;) {
-        if (!alert_name_is_idle(&names->records[i], horizon_ns) || is_told(names, i)) {
+        if (!alert_name_is_idle(&names->records[i], horizon_ns) || is_reported(names, i)) {
             i++;
             continue;
         }
         names->records[i] = names->records[--names->count];
         for (struct alert_follower *at = names->followers; at != NULL; at = at->next) {
-            at->reader.told[i] = at->reader.told[names->count];
+            at->knowledge.reported[i] = at->knowledge.reported[names->count];
         }
     }
     if (names->count < before) {
@@ -127,10 +128,11 @@ void alert_names_free(struct alert_names *names)
 
 bool alert_names_attach(struct alert_names *names, struct alert_follower *follower)
 {
-    follower->reader.told = calloc(names->capacity + 1, sizeof *follower->reader.told);
+    follower->knowledge.reported =
+        calloc(names->capacity + 1, sizeof *follower->knowledge.reported);
     follower->next = names->followers;
     names->followers = follower;
-    return follower->reader.told != NULL;
+    return follower->knowledge.reported != NULL;
 }
 
 void alert_names_detach(struct alert_names *names, struct alert_follower *follower)
@@ -140,7 +142,7 @@ void alert_names_detach(struct alert_names *names, struct alert_follower *follow
         at = &(*at)->next;
     }
     *at = follower->next;
-    free(follower->reader.told);
+    free(follower->knowledge.reported);
 }
 
 // --- Reading the register ------------------------------------------------------------------------
@@ -158,7 +160,7 @@ static enum alert_status status_of_leave(const struct alert_survey *survey,
 }
 
 // Whether only `leave-after` keeps the name from leaving.
-static bool is_wavering(const struct name_view *view)
+static bool is_leave_pending(const struct name_view *view)
 {
     const struct observation *observed = &view->entry->observed;
     if (view->is_station) {
@@ -182,11 +184,11 @@ static enum alert_status status_of(const struct alert_survey *survey, const stru
     if (view->state == NAME_OFFLINE) {
         return ALERT_ENDED;
     }
-    return is_wavering(view) ? ALERT_WAVERING : ALERT_THERE;
+    return is_leave_pending(view) ? ALERT_LEAVE_PENDING : ALERT_PRESENT;
 }
 
 // A time in the future is taken as the present.
-static int64_t steady_ns(const struct alert_survey *survey, int64_t wall_ms)
+static int64_t monotonic_ns(const struct alert_survey *survey, int64_t wall_ms)
 {
     const int64_t age_ms = MIN(MAX(survey->now_ms - wall_ms, 0), ALERT_AGE_MAX_NS / NS_PER_MS);
     return survey->times->now_ns - age_ms * NS_PER_MS;
@@ -207,11 +209,12 @@ static int64_t absence_end_ms(const struct register_row *row, int index)
     return row->event_ms != 0 ? MIN(row->event_ms, row->since_ms) : row->since_ms;
 }
 
-static struct alert_sighting sight(const struct alert_survey *survey, const struct name_view *view)
+static struct alert_register_view read_past(const struct alert_survey *survey,
+                                            const struct name_view *view)
 {
-    struct alert_sighting sighting = {.status = status_of(survey, view),
-                                      .since_ns = steady_ns(survey, view->since_ms),
-                                      .unmuted_ns = steady_ns(survey, view->unmuted_ms)};
+    struct alert_register_view past = {.status = status_of(survey, view),
+                                       .since_ns = monotonic_ns(survey, view->since_ms),
+                                       .unmuted_ns = monotonic_ns(survey, view->unmuted_ms)};
     for (int i = 0; i < ROW_ABSENCES && view->entry != NULL; i++) {
         const struct absence *absence = &view->entry->row.absences[i];
         const int64_t end_ms = absence_end_ms(&view->entry->row, i);
@@ -221,12 +224,12 @@ static struct alert_sighting sight(const struct alert_survey *survey, const stru
         }
         const int64_t begin_ms =
             absence->missing_ms != 0 ? end_ms - absence->missing_ms : MIN(absence->left_ms, end_ms);
-        sighting.absences[i] = (struct alert_spell){
-            .began_ns = steady_ns(survey, begin_ms),
-            .ended_ns = steady_ns(survey, end_ms),
+        past.absences[i] = (struct alert_period){
+            .began_ns = monotonic_ns(survey, begin_ms),
+            .ended_ns = monotonic_ns(survey, end_ms),
             .status = status_of_leave(survey, view, absence->reason == NAME_LEFT)};
     }
-    return sighting;
+    return past;
 }
 
 static bool has_returned_since(const struct alert_survey *survey, const struct name_view *view,
@@ -236,7 +239,7 @@ static bool has_returned_since(const struct alert_survey *survey, const struct n
         return false;
     }
     const struct register_row *row = &view->entry->row;
-    return steady_ns(survey, MAX(absence_end_ms(row, 0), absence_end_ms(row, 1))) > since_ns;
+    return monotonic_ns(survey, MAX(absence_end_ms(row, 0), absence_end_ms(row, 1))) > since_ns;
 }
 
 // `recalled_ns` is the time from which on the rows may have news, or ALERT_NEVER.
@@ -257,8 +260,8 @@ static void follow(struct alert_names *names, const struct alert_survey *survey,
     }
     record->is_seen = true;
     if (is_recalling) {
-        const struct alert_sighting sighting = sight(survey, view);
-        alert_name_recall(record, survey->times, &sighting, recalled_ns);
+        const struct alert_register_view past = read_past(survey, view);
+        alert_name_catch_up(record, survey->times, &past, recalled_ns);
     } else {
         alert_name_note(record, survey->times, status_of(survey, view), survey->times->now_ns);
     }
@@ -309,11 +312,11 @@ static void count_unheard(struct alert_names *names, const struct alert_survey *
 static void count_agent(struct alert_names *names, const struct alert_survey *survey,
                         const struct name_view *view)
 {
-    const bool is_keeper = (view->entry->row.traits & TRAIT_STATIONS) != 0;
+    const bool is_station_agent = (view->entry->row.traits & TRAIT_STATIONS) != 0;
     const int order = strcmp(view->name, survey->self);
-    names->sees_keeper |= is_keeper;
+    names->sees_station_agent |= is_station_agent;
     if (order != 0 && !view->is_muted) {
-        names->keepers += is_keeper;
+        names->station_agents += is_station_agent;
         names->agents_before += order < 0 && view->entry->row.is_actord;
     }
 }
@@ -342,8 +345,8 @@ void alert_names_survey(struct alert_names *names, const struct alert_survey *su
     struct name_view view;
     names->missing = (struct alert_set){.has_stations = register_has_stations(survey->group)};
     names->muted_ns = names->review_ns = ALERT_NEVER;
-    names->keepers = names->agents_before = 0;
-    names->sees_keeper = names->is_incomplete = false;
+    names->station_agents = names->agents_before = 0;
+    names->sees_station_agent = names->is_incomplete = false;
     names->is_current = survey->is_caught_up;
     for (struct name_cursor at = {0}; register_walk(survey->group, &at, &view);) {
         count_name(names, survey, &view);

@@ -7,10 +7,10 @@
 #include "daemon/register/register_query.h"
 #include "presence/alerts/alert_news.h"
 
-// A receiver's view of the records, whose `told` has the capacity of the table.
+// A receiver's view of the records, whose `reported` has the capacity of the table.
 struct alert_follower {
     struct alert_follower *next;
-    struct alert_reader reader;
+    struct alert_knowledge knowledge;
 };
 
 struct alert_names {
@@ -22,8 +22,8 @@ struct alert_names {
 
     // The results of the last survey:
     struct alert_set missing;
-    uint32_t keepers, agents_before; // see struct alert_facts for these three
-    bool sees_keeper;
+    uint32_t station_agents, agents_before; // see struct alert_facts for these three
+    bool sees_station_agent;
     bool is_current;    // the records were brought up to date
     bool is_incomplete; // memory for a record was lacking
     int64_t review_ns;  // when the unheard may change without a new revision of the register

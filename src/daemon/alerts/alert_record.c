@@ -35,27 +35,29 @@ static int64_t steady_ns(const struct alert_record *record, int64_t now_ms, json
 }
 
 // Returns NULL if the names are not to be stored.
-static json_t *encode_names(const struct alert_record *record, enum alert_told kind, int64_t now_ms)
+static json_t *encode_names(const struct alert_record *record, enum alert_reported kind,
+                            int64_t now_ms)
 {
     const struct alert_names *names = record->names;
-    if (record->reader->covered_ns != record->last->covered_ns) {
+    if (record->knowledge->covered_ns != record->last->covered_ns) {
         return NULL;
     }
-    json_t *told = json_object();
+    json_t *reported = json_object();
     for (uint32_t i = 0; i < names->count; i++) {
-        if (record->reader->told[i] != kind) {
+        if (record->knowledge->reported[i] != kind) {
             continue;
         }
-        if (json_object_size(told) == STORED_NAMES_MAX) {
-            json_decref(told);
+        if (json_object_size(reported) == STORED_NAMES_MAX) {
+            json_decref(reported);
             return NULL;
         }
         const struct alert_name *name = &names->records[i];
-        const struct alert_spell *spell = alert_told_spell(record->reader, name, record->times);
-        const int64_t since_ns = spell != NULL ? spell->began_ns : record->last->covered_ns;
-        json_object_set_new(told, name->text, json_integer(wall_ms(record, now_ms, since_ns)));
+        const struct alert_period *period =
+            alert_reported_period(record->knowledge, name, record->times);
+        const int64_t since_ns = period != NULL ? period->began_ns : record->last->covered_ns;
+        json_object_set_new(reported, name->text, json_integer(wall_ms(record, now_ms, since_ns)));
     }
-    return told;
+    return reported;
 }
 
 void alert_record_encode(json_t *file, const struct alert_record *record)
@@ -73,13 +75,13 @@ void alert_record_encode(json_t *file, const struct alert_record *record)
     json_object_set_new(file, hash_text(record->receiver).text, entry);
 }
 
-static void decode_names(json_t *told, enum alert_told kind, const struct alert_record *record,
-                         int64_t now_ms)
+static void decode_names(json_t *reported, enum alert_reported kind,
+                         const struct alert_record *record, int64_t now_ms)
 {
     char valid[REGISTER_NAME_BYTES];
     const char *text;
     json_t *since;
-    json_object_foreach(told, text, since)
+    json_object_foreach(reported, text, since)
     {
         struct alert_name *name = NULL;
         if (register_parse_name(text, strlen(text), valid)) {
@@ -99,7 +101,7 @@ static void decode_names(json_t *told, enum alert_told kind, const struct alert_
                 record->last->covered_ns + 2 * alert_precision_ns(record->times);
             name->hold.ended_ns = MAX(name->hold.ended_ns, ended_ns);
         }
-        record->reader->told[name - record->names->records] = kind;
+        record->knowledge->reported[name - record->names->records] = kind;
     }
 }
 
@@ -127,8 +129,8 @@ void alert_record_decode(const json_t *file, const struct alert_record *record)
         last->is_known = true;
         last->set.hash = strtoull(hash, NULL, 16);
     }
-    json_t *told = json_object_get(entry, "names");
-    record->reader->covered_ns = told != NULL ? last->covered_ns : ALERT_LONG_AGO;
-    decode_names(told, ALERT_LISTED, record, now_ms);
+    json_t *reported = json_object_get(entry, "names");
+    record->knowledge->covered_ns = reported != NULL ? last->covered_ns : ALERT_LONG_AGO;
+    decode_names(reported, ALERT_LISTED, record, now_ms);
     decode_names(json_object_get(entry, "held"), ALERT_HELD, record, now_ms);
 }

@@ -13,14 +13,14 @@ enum { ALERT_RECORD_FORMAT = 3 };
 struct alert_record {
     uint64_t receiver;
     struct alert_delivery *last;
-    struct alert_reader *reader;
+    struct alert_knowledge *knowledge;
     struct alert_names *names;
     const struct alert_times *times;
 };
 
 void alert_record_encode(json_t *file, const struct alert_record *record);
 
-// Restores `last` and `reader`, with a record for each name, if the file has such an entry.
+// Restores `last` and `knowledge`, with a record for each name, if the file has such an entry.
 void alert_record_decode(const json_t *file, const struct alert_record *record);
 
 #endif

@@ -8,22 +8,23 @@
 
 #define WEEK_NS (NS_PER_S * 86400 * 7)
 
-static const struct alert_spell no_spell = {.began_ns = ALERT_LONG_AGO, .ended_ns = ALERT_LONG_AGO};
+static const struct alert_period no_period = {.began_ns = ALERT_LONG_AGO,
+                                              .ended_ns = ALERT_LONG_AGO};
 
 static bool is_missing(enum alert_status status)
 {
     return status == ALERT_MISSING || status == ALERT_STOPPED;
 }
 
-static bool is_there(enum alert_status status)
+static bool is_present(enum alert_status status)
 {
-    return status == ALERT_THERE || status == ALERT_WAVERING;
+    return status == ALERT_PRESENT || status == ALERT_LEAVE_PENDING;
 }
 
 // Whether a message calls such a name neither missing nor back.
 static bool is_held(enum alert_status status)
 {
-    return status == ALERT_MUTED || status == ALERT_WAVERING;
+    return status == ALERT_MUTED || status == ALERT_LEAVE_PENDING;
 }
 
 // --- A name's past -------------------------------------------------------------------------------
@@ -32,52 +33,52 @@ void alert_name_init(struct alert_name *name, const char *text)
 {
     *name = (struct alert_name){.hash = alert_name_hash(text),
                                 .changed_ns = ALERT_LONG_AGO,
-                                .spells = {no_spell, no_spell},
-                                .away = no_spell,
-                                .hold = no_spell,
-                                .flagged_ns = ALERT_LONG_AGO};
+                                .periods = {no_period, no_period},
+                                .away = no_period,
+                                .hold = no_period,
+                                .flapping_ns = ALERT_LONG_AGO};
     memcpy(name->text, text, strnlen(text, sizeof name->text - 1));
 }
 
-static bool is_fault(const struct alert_spell *spell)
+static bool is_fault(const struct alert_period *period)
 {
-    return spell->status == ALERT_MISSING && !spell->follows_mute;
+    return period->status == ALERT_MISSING && !period->follows_mute;
 }
 
 // AL10
 static bool is_third_leave(const struct alert_name *name, const struct alert_times *times,
                            int64_t at_ns)
 {
-    if (!is_fault(&name->spells[0]) || !is_fault(&name->spells[1])) {
+    if (!is_fault(&name->periods[0]) || !is_fault(&name->periods[1])) {
         return false;
     }
-    return at_ns - name->spells[1].began_ns < alert_calm_ns(times);
+    return at_ns - name->periods[1].began_ns < alert_flap_window_ns(times);
 }
 
-static void begin_spell(struct alert_name *name, const struct alert_times *times,
-                        enum alert_status status, int64_t at_ns)
+static void begin_period(struct alert_name *name, const struct alert_times *times,
+                         enum alert_status status, int64_t at_ns)
 {
-    const struct alert_spell spell = {at_ns, ALERT_NEVER, status, name->status == ALERT_MUTED};
-    if (is_fault(&spell) && !name->is_unstable && is_third_leave(name, times, at_ns)) {
-        name->is_unstable = true;
-        name->flagged_ns = at_ns;
-        name->away = no_spell; // "keeps leaving" includes it
+    const struct alert_period period = {at_ns, ALERT_NEVER, status, name->status == ALERT_MUTED};
+    if (is_fault(&period) && !name->is_flapping && is_third_leave(name, times, at_ns)) {
+        name->is_flapping = true;
+        name->flapping_ns = at_ns;
+        name->away = no_period; // "keeps leaving" includes it
     }
-    name->spells[1] = name->spells[0];
-    name->spells[0] = spell;
+    name->periods[1] = name->periods[0];
+    name->periods[0] = period;
 }
 
-static void end_spell(struct alert_name *name, const struct alert_times *times,
-                      enum alert_status status, int64_t at_ns)
+static void end_period(struct alert_name *name, const struct alert_times *times,
+                       enum alert_status status, int64_t at_ns)
 {
-    struct alert_spell *spell = &name->spells[0];
-    spell->ended_ns = at_ns;
-    if (!is_there(status) || spell->status != ALERT_MISSING || name->is_unstable) {
+    struct alert_period *period = &name->periods[0];
+    period->ended_ns = at_ns;
+    if (!is_present(status) || period->status != ALERT_MISSING || name->is_flapping) {
         return;
     }
     // AL9
-    if (at_ns - spell->began_ns > times->wait_ns) {
-        name->away = *spell;
+    if (at_ns - period->began_ns > times->wait_ns) {
+        name->away = *period;
     }
 }
 
@@ -85,51 +86,51 @@ void alert_name_note(struct alert_name *name, const struct alert_times *times,
                      enum alert_status status, int64_t at_ns)
 {
     if (is_held(status) && !is_held(name->status)) {
-        name->hold = (struct alert_spell){.began_ns = at_ns, .ended_ns = ALERT_NEVER};
+        name->hold = (struct alert_period){.began_ns = at_ns, .ended_ns = ALERT_NEVER};
     } else if (!is_held(status) && is_held(name->status)) {
         name->hold.ended_ns = at_ns;
     }
     if (is_missing(status) && is_missing(name->status)) {
-        name->status = name->spells[0].status = status; // the reason may be corrected
+        name->status = name->periods[0].status = status; // the reason may be corrected
         return;
     }
-    if (status == name->status || (is_there(status) && is_there(name->status))) {
+    if (status == name->status || (is_present(status) && is_present(name->status))) {
         name->status = status;
         return;
     }
     at_ns = MAX(at_ns, name->changed_ns);
-    if (at_ns - name->changed_ns >= alert_calm_ns(times)) {
-        name->is_unstable = false;
+    if (at_ns - name->changed_ns >= alert_flap_window_ns(times)) {
+        name->is_flapping = false;
     }
     if (is_missing(name->status)) {
-        end_spell(name, times, status, at_ns);
+        end_period(name, times, status, at_ns);
     }
     if (is_missing(status)) {
-        begin_spell(name, times, status, at_ns);
+        begin_period(name, times, status, at_ns);
     }
     // AL11: the operator knows.
     if (status == ALERT_MUTED || status == ALERT_FORGOTTEN) {
-        name->away = no_spell;
-        name->flagged_ns = ALERT_LONG_AGO;
-        name->is_unstable = false;
+        name->away = no_period;
+        name->flapping_ns = ALERT_LONG_AGO;
+        name->is_flapping = false;
     }
     name->status = status;
     name->changed_ns = at_ns;
 }
 
-static void recall_absence(struct alert_name *name, const struct alert_times *times,
-                           const struct alert_spell *absence, int64_t unmuted_ns)
+static void note_past_absence(struct alert_name *name, const struct alert_times *times,
+                              const struct alert_period *absence, int64_t unmuted_ns)
 {
-    if (absence->status == ALERT_THERE) {
+    if (absence->status == ALERT_PRESENT) {
         return;
     }
     // This agent has seen it end.
-    const bool has_returned = is_there(name->status) && absence->began_ns <= name->changed_ns;
+    const bool has_returned = is_present(name->status) && absence->began_ns <= name->changed_ns;
     if (has_returned || absence->ended_ns <= name->changed_ns + alert_precision_ns(times)) {
         return;
     }
     // This agent may have seen the leave a moment late, but takes the return from the row.
-    struct alert_spell *open = &name->spells[0];
+    struct alert_period *open = &name->periods[0];
     if (is_missing(name->status) && is_fault(open) &&
         open->began_ns - absence->began_ns <= alert_precision_ns(times)) {
         open->began_ns = MIN(open->began_ns, absence->began_ns);
@@ -139,36 +140,36 @@ static void recall_absence(struct alert_name *name, const struct alert_times *ti
     } else {
         alert_name_note(name, times, ALERT_MUTED, absence->began_ns);
     }
-    alert_name_note(name, times, ALERT_THERE, absence->ended_ns);
+    alert_name_note(name, times, ALERT_PRESENT, absence->ended_ns);
 }
 
-void alert_name_recall(struct alert_name *name, const struct alert_times *times,
-                       const struct alert_sighting *sighting, int64_t since_ns)
+void alert_name_catch_up(struct alert_name *name, const struct alert_times *times,
+                         const struct alert_register_view *view, int64_t since_ns)
 {
     // The row has dropped the absence that this agent takes to be lasting, so that one has ended.
-    const struct alert_spell *oldest = &sighting->absences[ROW_ABSENCES - 1];
+    const struct alert_period *oldest = &view->absences[ROW_ABSENCES - 1];
     const bool is_later = oldest->began_ns > name->changed_ns + alert_precision_ns(times);
-    if (is_missing(name->status) && oldest->status != ALERT_THERE && is_later) {
-        alert_name_note(name, times, ALERT_THERE, oldest->began_ns - 1);
+    if (is_missing(name->status) && oldest->status != ALERT_PRESENT && is_later) {
+        alert_name_note(name, times, ALERT_PRESENT, oldest->began_ns - 1);
     }
-    for (int i = ROW_ABSENCES - 1; i >= 0 && sighting->status != ALERT_MUTED; i--) {
-        if (sighting->absences[i].ended_ns > since_ns) {
-            recall_absence(name, times, &sighting->absences[i], sighting->unmuted_ns);
+    for (int i = ROW_ABSENCES - 1; i >= 0 && view->status != ALERT_MUTED; i--) {
+        if (view->absences[i].ended_ns > since_ns) {
+            note_past_absence(name, times, &view->absences[i], view->unmuted_ns);
         }
     }
-    if (!is_missing(sighting->status)) {
-        alert_name_note(name, times, sighting->status, times->now_ns);
+    if (!is_missing(view->status)) {
+        alert_name_note(name, times, view->status, times->now_ns);
         return;
     }
-    if (sighting->unmuted_ns > MAX(since_ns, sighting->since_ns)) {
-        alert_name_note(name, times, ALERT_MUTED, sighting->unmuted_ns);
+    if (view->unmuted_ns > MAX(since_ns, view->since_ns)) {
+        alert_name_note(name, times, ALERT_MUTED, view->unmuted_ns);
     }
-    alert_name_note(name, times, sighting->status, MAX(sighting->since_ns, sighting->unmuted_ns));
+    alert_name_note(name, times, view->status, MAX(view->since_ns, view->unmuted_ns));
 }
 
 int64_t alert_horizon_ns(const struct alert_times *times, int64_t covered_ns)
 {
-    return MIN(covered_ns, times->now_ns - alert_calm_ns(times));
+    return MIN(covered_ns, times->now_ns - alert_flap_window_ns(times));
 }
 
 bool alert_name_is_idle(const struct alert_name *name, int64_t horizon_ns)
@@ -185,81 +186,81 @@ bool alert_name_is_idle(const struct alert_name *name, int64_t horizon_ns)
 static bool was_missing(const struct alert_name *name, int64_t at_ns, bool otherwise)
 {
     for (int i = 0; i < 2; i++) {
-        if (name->spells[i].began_ns <= at_ns) {
-            return at_ns < name->spells[i].ended_ns;
+        if (name->periods[i].began_ns <= at_ns) {
+            return at_ns < name->periods[i].ended_ns;
         }
     }
     return otherwise;
 }
 
 // Returns the hash of the set at that time.
-static uint64_t hash_at(const struct alert_reader *reader, const struct alert_name *names,
+static uint64_t hash_at(const struct alert_knowledge *knowledge, const struct alert_name *names,
                         uint32_t count, int64_t at_ns)
 {
     uint64_t hash = 0;
     for (uint32_t i = 0; i < count; i++) {
-        if (was_missing(&names[i], at_ns, reader->told[i] == ALERT_LISTED)) {
+        if (was_missing(&names[i], at_ns, knowledge->reported[i] == ALERT_LISTED)) {
             hash += names[i].hash;
         }
     }
     return hash;
 }
 
-static void adopt(const struct alert_reader *reader, const struct alert_name *names, uint32_t count,
-                  int64_t at_ns, int64_t margin_ns)
+static void adopt(const struct alert_knowledge *knowledge, const struct alert_name *names,
+                  uint32_t count, int64_t at_ns, int64_t margin_ns)
 {
     for (uint32_t i = 0; i < count; i++) {
-        enum alert_told *told = &reader->told[i];
-        if (was_missing(&names[i], at_ns, *told == ALERT_LISTED)) {
-            *told = ALERT_LISTED;
-        } else if (*told != ALERT_UNTOLD && names[i].hold.began_ns <= at_ns - margin_ns) {
-            *told = ALERT_HELD;
+        enum alert_reported *reported = &knowledge->reported[i];
+        if (was_missing(&names[i], at_ns, *reported == ALERT_LISTED)) {
+            *reported = ALERT_LISTED;
+        } else if (*reported != ALERT_UNREPORTED && names[i].hold.began_ns <= at_ns - margin_ns) {
+            *reported = ALERT_HELD;
         } else {
-            *told = ALERT_UNTOLD;
+            *reported = ALERT_UNREPORTED;
         }
     }
 }
 
-bool alert_reader_follow(struct alert_reader *reader, const struct alert_name *names,
-                         uint32_t count, const struct alert_delivery *last,
-                         const struct alert_times *times)
+bool alert_knowledge_update(struct alert_knowledge *knowledge, const struct alert_name *names,
+                            uint32_t count, const struct alert_delivery *last,
+                            const struct alert_times *times)
 {
     // Another sender may have seen a hold begin later or end sooner, and so have told the return.
     const int64_t margin_ns = last->is_own ? 0 : alert_precision_ns(times);
-    bool is_new = reader->covered_ns != last->covered_ns;
-    reader->is_doubted = !last->is_known;
+    bool is_new = knowledge->covered_ns != last->covered_ns;
+    knowledge->is_doubted = !last->is_known;
     if (is_new) {
         // The sender may have seen a change later than this agent. If in doubt, tell it again.
         int64_t at_ns = last->covered_ns;
-        if (hash_at(reader, names, count, at_ns) != last->set.hash) {
+        if (hash_at(knowledge, names, count, at_ns) != last->set.hash) {
             at_ns -= alert_precision_ns(times);
         }
-        adopt(reader, names, count, at_ns, margin_ns);
-        reader->covered_ns = last->covered_ns;
+        adopt(knowledge, names, count, at_ns, margin_ns);
+        knowledge->covered_ns = last->covered_ns;
     }
-    // Or it has seen the change earlier. No record reaches back so far, so the first is `told`.
+    // Or it has seen the change earlier. No record reaches back so far, so the first is `reported`.
     const bool differs =
-        last->is_known && hash_at(reader, names, count, INT64_MIN) != last->set.hash;
-    if (differs && hash_at(reader, names, count, times->now_ns) == last->set.hash) {
-        adopt(reader, names, count, times->now_ns, 0);
+        last->is_known && hash_at(knowledge, names, count, INT64_MIN) != last->set.hash;
+    if (differs && hash_at(knowledge, names, count, times->now_ns) == last->set.hash) {
+        adopt(knowledge, names, count, times->now_ns, 0);
         is_new = true;
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (reader->told[i] == ALERT_HELD &&
+        if (knowledge->reported[i] == ALERT_HELD &&
             names[i].hold.ended_ns <= last->covered_ns + margin_ns) {
-            reader->told[i] = ALERT_UNTOLD;
+            knowledge->reported[i] = ALERT_UNREPORTED;
         }
     }
     return is_new;
 }
 
-const struct alert_spell *alert_told_spell(const struct alert_reader *reader,
-                                           const struct alert_name *name,
-                                           const struct alert_times *times)
+const struct alert_period *alert_reported_period(const struct alert_knowledge *knowledge,
+                                                 const struct alert_name *name,
+                                                 const struct alert_times *times)
 {
-    for (int i = 0; i < 2 && name->spells[i].status != ALERT_THERE; i++) {
-        if (name->spells[i].began_ns <= reader->covered_ns + alert_precision_ns(times)) {
-            return &name->spells[i];
+    for (int i = 0; i < 2 && name->periods[i].status != ALERT_PRESENT; i++) {
+        if (name->periods[i].began_ns <= knowledge->covered_ns + alert_precision_ns(times)) {
+            return &name->periods[i];
         }
     }
     return NULL;
@@ -270,86 +271,87 @@ const struct alert_spell *alert_told_spell(const struct alert_reader *reader,
 // AL8, AL10: when the leave of a missing name begins to count.
 static int64_t counts_ns(const struct alert_name *name, const struct alert_times *times)
 {
-    if (name->is_unstable) {
+    if (name->is_flapping) {
         return name->changed_ns + MAX(times->interval_ns - times->wait_ns, 0);
     }
     return name->changed_ns;
 }
 
 // AL9
-static bool was_away_untold(const struct alert_name *name, bool is_told, int64_t covered_ns,
-                            const struct alert_times *times)
+static bool has_unreported_absence(const struct alert_name *name, bool is_reported,
+                                   int64_t covered_ns, const struct alert_times *times)
 {
     if (name->away.ended_ns <= covered_ns) {
         return false;
     }
     // The last message has what began before it, unless its sender had not seen that yet.
-    if (is_told) {
+    if (is_reported) {
         return name->away.began_ns > covered_ns + alert_precision_ns(times);
     }
     return name->away.began_ns > covered_ns - alert_precision_ns(times);
 }
 
 // AL10: returns when the name will have calmed, or ALERT_LONG_AGO.
-static int64_t unstable_until_ns(const struct alert_name *name, const struct alert_times *times)
+static int64_t flapping_until_ns(const struct alert_name *name, const struct alert_times *times)
 {
-    return name->is_unstable ? name->changed_ns + alert_calm_ns(times) : ALERT_LONG_AGO;
+    return name->is_flapping ? name->changed_ns + alert_flap_window_ns(times) : ALERT_LONG_AGO;
 }
 
 // AL10: returns when the name was last to be named as one that keeps leaving.
 static int64_t named_ns(const struct alert_name *name, const struct alert_times *times)
 {
-    if (times->repeat_ns == 0 || times->now_ns >= unstable_until_ns(name, times)) {
-        return name->flagged_ns;
+    if (times->repeat_ns == 0 || times->now_ns >= flapping_until_ns(name, times)) {
+        return name->flapping_ns;
     }
-    return times->now_ns - (times->now_ns - name->flagged_ns) % times->repeat_ns;
+    return times->now_ns - (times->now_ns - name->flapping_ns) % times->repeat_ns;
 }
 
-static unsigned items_of_missing(const struct alert_name *name, enum alert_told told,
+static unsigned items_of_missing(const struct alert_name *name, enum alert_reported reported,
                                  int64_t covered_ns, const struct alert_times *times)
 {
     const int64_t from_ns = counts_ns(name, times);
-    unsigned items = told == ALERT_UNTOLD ? ALERT_ITEM_NEW : 0;
-    if (told == ALERT_HELD) {
+    unsigned items = reported == ALERT_UNREPORTED ? ALERT_ITEM_NEW : 0;
+    if (reported == ALERT_HELD) {
         items = ALERT_ITEM_AGAIN;
     }
     if (from_ns <= covered_ns || from_ns > times->now_ns) {
         return items;
     }
-    if (name->is_unstable) {
+    if (name->is_flapping) {
         items |= ALERT_ITEM_STAYS_AWAY;
-    } else if (name->spells[0].follows_mute && told != ALERT_UNTOLD) {
+    } else if (name->periods[0].follows_mute && reported != ALERT_UNREPORTED) {
         items |= ALERT_ITEM_UNMUTED;
     }
     return items;
 }
 
-unsigned alert_items(const struct alert_reader *reader, const struct alert_name *names,
+unsigned alert_items(const struct alert_knowledge *knowledge, const struct alert_name *names,
                      uint32_t index, const struct alert_times *times)
 {
     const struct alert_name *name = &names[index];
-    const bool is_told = reader->told[index] != ALERT_UNTOLD;
+    const bool is_reported = knowledge->reported[index] != ALERT_UNREPORTED;
     unsigned items = 0;
     // AL9: a receiver that misses the name needs no further absence of it, until it is back.
-    const bool is_away = is_missing(name->status) || name->status == ALERT_WAVERING;
-    const bool is_missed = is_told && is_away && !reader->is_doubted;
-    if (!is_missed && was_away_untold(name, is_told, reader->covered_ns, times)) {
+    const bool is_away = is_missing(name->status) || name->status == ALERT_LEAVE_PENDING;
+    const bool is_missed = is_reported && is_away && !knowledge->is_doubted;
+    if (!is_missed && has_unreported_absence(name, is_reported, knowledge->covered_ns, times)) {
         items |= ALERT_ITEM_WAS_AWAY;
     }
-    if (named_ns(name, times) > reader->covered_ns) {
+    if (named_ns(name, times) > knowledge->covered_ns) {
         items |= ALERT_ITEM_KEEPS_LEAVING;
     }
     switch (name->status) {
     case ALERT_MISSING:
     case ALERT_STOPPED:
-        return items | items_of_missing(name, reader->told[index], reader->covered_ns, times);
-    case ALERT_THERE:
-        return items | (is_told ? ALERT_ITEM_BACK : 0);
+        return items |
+               items_of_missing(name, knowledge->reported[index], knowledge->covered_ns, times);
+    case ALERT_PRESENT:
+        return items | (is_reported ? ALERT_ITEM_BACK : 0);
     case ALERT_ENDED:
-        return items | (is_told ? ALERT_ITEM_ENDED : 0);
+        return items | (is_reported ? ALERT_ITEM_ENDED : 0);
     case ALERT_FORGOTTEN:
-        return items | (is_told ? ALERT_ITEM_FORGOTTEN : 0);
-    case ALERT_WAVERING:
+        return items | (is_reported ? ALERT_ITEM_FORGOTTEN : 0);
+    case ALERT_LEAVE_PENDING:
     case ALERT_MUTED:
         break;
     }
@@ -409,34 +411,34 @@ static void survey_missing(struct survey *survey, const struct alert_name *name,
     }
 }
 
-static void survey_name(struct survey *survey, const struct alert_name *name, enum alert_told told,
-                        unsigned items)
+static void survey_name(struct survey *survey, const struct alert_name *name,
+                        enum alert_reported reported, unsigned items)
 {
     struct alert_news *news = &survey->news;
-    if (told == ALERT_LISTED) {
-        news->told_hash += name->hash;
-        news->told_muted += name->status == ALERT_MUTED;
+    if (reported == ALERT_LISTED) {
+        news->reported_hash += name->hash;
+        news->reported_muted += name->status == ALERT_MUTED;
     }
-    if (told != ALERT_UNTOLD && name->status == ALERT_WAVERING) {
+    if (reported != ALERT_UNREPORTED && name->status == ALERT_LEAVE_PENDING) {
         review_at(survey, survey->times->now_ns + NS_PER_S); // a report changes no row
     }
     if (is_missing(name->status)) {
         survey_missing(survey, name, items);
     }
-    const int64_t calm_ns = unstable_until_ns(name, survey->times);
-    if (survey->times->now_ns < calm_ns) {
-        news->has_unstable = true;
-        review_at(survey, calm_ns);
+    const int64_t stable_ns = flapping_until_ns(name, survey->times);
+    if (survey->times->now_ns < stable_ns) {
+        news->has_flapping = true;
+        review_at(survey, stable_ns);
     } else if ((items & ALERT_ITEM_BACK) != 0) {
         gather(&survey->returns, name->changed_ns);
-        news->has_past |= told == ALERT_HELD;
+        news->has_past |= reported == ALERT_HELD;
     }
     if ((items & ALERT_ITEM_WAS_AWAY) != 0) {
         gather(&survey->returns, name->away.ended_ns);
         news->has_past = true;
     }
-    if (name->flagged_ns > survey->covered_ns) {
-        news->other_ns = MIN(news->other_ns, name->flagged_ns);
+    if (name->flapping_ns > survey->covered_ns) {
+        news->other_ns = MIN(news->other_ns, name->flapping_ns);
     }
     if ((items & (ALERT_ITEM_ENDED | ALERT_ITEM_FORGOTTEN)) != 0) {
         news->other_ns = MIN(news->other_ns, name->changed_ns);
@@ -444,18 +446,22 @@ static void survey_name(struct survey *survey, const struct alert_name *name, en
     news->items_hash += items * name->hash;
 }
 
-struct alert_news alert_news_survey(const struct alert_reader *reader,
+struct alert_news alert_news_survey(const struct alert_knowledge *knowledge,
                                     const struct alert_name *names, uint32_t count,
                                     int64_t muted_ns, const struct alert_times *times)
 {
     const struct gathering none = {ALERT_NEVER, ALERT_LONG_AGO};
     const int64_t reminder_ns = alert_reminder_ns(muted_ns, times->now_ns);
-    struct survey survey = {
-        times, reader->covered_ns, none, none, {.other_ns = ALERT_NEVER, .review_ns = ALERT_NEVER}};
+    struct survey survey = {times,
+                            knowledge->covered_ns,
+                            none,
+                            none,
+                            {.other_ns = ALERT_NEVER, .review_ns = ALERT_NEVER}};
     for (uint32_t i = 0; i < count; i++) {
-        survey_name(&survey, &names[i], reader->told[i], alert_items(reader, names, i, times));
+        survey_name(&survey, &names[i], knowledge->reported[i],
+                    alert_items(knowledge, names, i, times));
     }
-    if (reminder_ns > reader->covered_ns) {
+    if (reminder_ns > knowledge->covered_ns) {
         survey.news.other_ns = MIN(survey.news.other_ns, reminder_ns + alert_precision_ns(times));
     }
     if (muted_ns != ALERT_NEVER) {

@@ -8,18 +8,18 @@
 #include <sys/param.h>
 
 enum {
-    ANSWER_GAPS = 2,   // for a question and its answer; also the precision of a receipt's age
+    RESPONSE_GAPS = 2, // for a question and its answer; also the precision of a receipt's age
     CONNECT_GAPS = 4,  // an agent that is merely connecting is not blind, however short the wait
     BLIND_SENDERS = 2, // among plain members, since the first may share the broker's host
     GATHER_WAITS = 6,
     GATHER_MORE_S = 150, // a keepalive of 120 s spreads a site's wills over less
-    CALM_INTERVALS = 5,
+    FLAP_INTERVALS = 5,
     BUDGET = 10, // messages
 };
 
 int64_t alert_precision_ns(const struct alert_times *times)
 {
-    return ANSWER_GAPS * times->gap_ns;
+    return RESPONSE_GAPS * times->gap_ns;
 }
 
 int64_t alert_gather_ns(const struct alert_times *times)
@@ -27,9 +27,9 @@ int64_t alert_gather_ns(const struct alert_times *times)
     return MIN(GATHER_WAITS * times->wait_ns, times->wait_ns + GATHER_MORE_S * NS_PER_S);
 }
 
-int64_t alert_calm_ns(const struct alert_times *times)
+int64_t alert_flap_window_ns(const struct alert_times *times)
 {
-    return CALM_INTERVALS * times->interval_ns;
+    return FLAP_INTERVALS * times->interval_ns;
 }
 
 uint64_t alert_name_hash(const char *name)
@@ -64,9 +64,9 @@ static bool is_delivered(const struct alert_sender *s, const struct alert_set *s
 // Whether the news has all that this agent would say differently from the last message.
 static bool is_explained(const struct alert_sender *s, const struct alert_facts *facts)
 {
-    struct alert_set told = facts->missing;
-    told.hash = facts->news.told_hash;
-    return is_delivered(s, &told);
+    struct alert_set reported = facts->missing;
+    reported.hash = facts->news.reported_hash;
+    return is_delivered(s, &reported);
 }
 
 // AL3: one to four thirds of `alert-wait`.
@@ -79,7 +79,7 @@ static int64_t draw_delay_ns(struct alert_sender *s, const struct alert_facts *f
 
 static void end_round(struct alert_sender *s)
 {
-    s->ask_ns = s->answer_ns = ALERT_NEVER;
+    s->request_ns = s->response_ns = ALERT_NEVER;
     s->unanswered_ns = ALERT_NEVER;
     s->is_retrying = false;
 }
@@ -150,7 +150,7 @@ static int64_t state_due_ns(const struct alert_sender *s, const struct alert_fac
 {
     const struct alert_times *times = &facts->times;
     const bool misses_names = facts->missing.count > 0 && s->last.set.count > 0;
-    const bool is_repeatable = misses_names || facts->news.has_unstable;
+    const bool is_repeatable = misses_names || facts->news.has_flapping;
     int64_t due_ns = ALERT_NEVER;
     if (s->differs_ns != ALERT_NEVER) {
         due_ns = MAX(s->differs_ns + times->wait_ns, s->last.time_ns + times->interval_ns);
@@ -163,30 +163,30 @@ static int64_t state_due_ns(const struct alert_sender *s, const struct alert_fac
 
 // --- Questions and receipts ----------------------------------------------------------------------
 
-static void tell_receipt(const struct alert_sender *s, const struct alert_facts *facts,
+static void send_receipt(const struct alert_sender *s, const struct alert_facts *facts,
                          struct alert_effects *effects)
 {
     effects->has_tell = true;
     effects->tell = (struct alert_tell){.is_receipt = true,
-                                        .has_post = s->has_post,
+                                        .has_sender_role = s->has_sender_role,
                                         .set = s->last.set,
                                         .age_ns = facts->times.now_ns - s->last.time_ns,
                                         .lead_ns = s->last.time_ns - s->last.covered_ns};
 }
 
-static void tell_question(const struct alert_sender *s, const struct alert_facts *facts,
-                          bool has_post, struct alert_effects *effects)
+static void send_request(const struct alert_sender *s, const struct alert_facts *facts,
+                         bool has_sender_role, struct alert_effects *effects)
 {
     effects->has_tell = true;
-    effects->tell = (struct alert_tell){.has_post = has_post,
+    effects->tell = (struct alert_tell){.has_sender_role = has_sender_role,
                                         .set = facts->missing,
                                         .age_ns = facts->times.now_ns - s->last.time_ns};
 }
 
-static void tell_failure(const struct alert_sender *s, const struct alert_facts *facts,
+static void send_failure(const struct alert_sender *s, const struct alert_facts *facts,
                          struct alert_effects *effects)
 {
-    tell_question(s, facts, false, effects);
+    send_request(s, facts, false, effects);
     effects->tell.has_failed = true;
 }
 
@@ -234,11 +234,11 @@ static void on_receipt(struct alert_sender *s, const struct alert_facts *facts,
         return;
     }
     // AL2
-    if (receipt->has_post) {
-        s->has_post = false;
+    if (receipt->has_sender_role) {
+        s->has_sender_role = false;
     }
     // AL5: without the post, a receipt of a known delivery holds back only agents without stations.
-    const bool is_binding = receipt->has_post || !facts->missing.has_stations;
+    const bool is_binding = receipt->has_sender_role || !facts->missing.has_stations;
     if (!is_delivered(s, &receipt->set) || lead_ns > precision_ns) {
         take_receipt(s, facts, receipt, lead_ns > precision_ns);
     } else if (!is_binding || knows_more(s, facts)) {
@@ -252,92 +252,92 @@ static void on_receipt(struct alert_sender *s, const struct alert_facts *facts,
 static bool must_yield(const struct alert_sender *s, const struct alert_facts *facts,
                        const struct alert_input *input)
 {
-    if (input->tell.has_post) {
+    if (input->tell.has_sender_role) {
         return true;
     }
     if (facts->missing.has_stations != input->tell.set.has_stations) {
         return input->tell.set.has_stations; // AL5
     }
-    return s->answer_ns == ALERT_NEVER || strcmp(input->sender, facts->self) < 0;
+    return s->response_ns == ALERT_NEVER || strcmp(input->sender, facts->self) < 0;
 }
 
 // Returns how much later this agent's last delivery is than that of the question's sender.
 static int64_t lead_over_ns(const struct alert_sender *s, const struct alert_facts *facts,
-                            const struct alert_tell *question)
+                            const struct alert_tell *request)
 {
-    if (question->age_ns == 0 && !question->has_failed) {
+    if (request->age_ns == 0 && !request->has_failed) {
         return 0;
     }
-    return s->last.time_ns - (facts->times.now_ns - question->age_ns);
+    return s->last.time_ns - (facts->times.now_ns - request->age_ns);
 }
 
 // AL5: the post is that of an agent with stations, even before its first delivery.
-static void answer_plain_member(struct alert_sender *s, const struct alert_facts *facts,
-                                const struct alert_tell *question, struct alert_effects *effects)
+static void respond_to_plain_member(struct alert_sender *s, const struct alert_facts *facts,
+                                    const struct alert_tell *request, struct alert_effects *effects)
 {
-    if (lead_over_ns(s, facts, question) < -alert_precision_ns(&facts->times)) {
-        s->last.is_known = s->has_post = false;
+    if (lead_over_ns(s, facts, request) < -alert_precision_ns(&facts->times)) {
+        s->last.is_known = s->has_sender_role = false;
     }
     if (!facts->is_hearing || s->is_retrying) {
-        tell_failure(s, facts, effects);
+        send_failure(s, facts, effects);
     } else if (s->last.is_known && s->last.set.has_stations) {
-        tell_receipt(s, facts, effects);
-    } else if (s->ask_ns != ALERT_NEVER && s->answer_ns == ALERT_NEVER) {
-        s->ask_ns = facts->times.now_ns; // its own question is the answer
+        send_receipt(s, facts, effects);
+    } else if (s->request_ns != ALERT_NEVER && s->response_ns == ALERT_NEVER) {
+        s->request_ns = facts->times.now_ns; // its own question is the answer
     } else {
-        tell_question(s, facts, s->answer_ns == ALERT_NEVER, effects);
+        send_request(s, facts, s->response_ns == ALERT_NEVER, effects);
     }
 }
 
-static void answer(struct alert_sender *s, const struct alert_facts *facts,
-                   const struct alert_tell *question, struct alert_effects *effects)
+static void respond(struct alert_sender *s, const struct alert_facts *facts,
+                    const struct alert_tell *request, struct alert_effects *effects)
 {
     const bool is_able = facts->is_hearing && !s->is_retrying;
     // AL3: a slow receiver is no reason for a repeat.
     if (is_able && s->attempt == ALERT_STATE) {
-        tell_question(s, facts, true, effects);
+        send_request(s, facts, true, effects);
         return;
     }
-    if (facts->missing.has_stations && !question->set.has_stations) {
-        answer_plain_member(s, facts, question, effects);
+    if (facts->missing.has_stations && !request->set.has_stations) {
+        respond_to_plain_member(s, facts, request, effects);
         return;
     }
     // AL3: the sender of a delivery that the asker has missed may have restarted since.
-    const bool knows_later = lead_over_ns(s, facts, question) > alert_precision_ns(&facts->times);
-    if (is_able && (s->has_post || (s->last.is_known && knows_later))) {
-        tell_receipt(s, facts, effects);
+    const bool knows_later = lead_over_ns(s, facts, request) > alert_precision_ns(&facts->times);
+    if (is_able && (s->has_sender_role || (s->last.is_known && knows_later))) {
+        send_receipt(s, facts, effects);
     }
 }
 
-static void on_question(struct alert_sender *s, const struct alert_facts *facts,
-                        const struct alert_input *input, struct alert_effects *effects)
+static void on_request(struct alert_sender *s, const struct alert_facts *facts,
+                       const struct alert_input *input, struct alert_effects *effects)
 {
     const int64_t now_ns = facts->times.now_ns;
-    if (!input->tell.has_post) {
-        answer(s, facts, &input->tell, effects);
+    if (!input->tell.has_sender_role) {
+        respond(s, facts, &input->tell, effects);
     }
-    if (s->ask_ns == ALERT_NEVER) {
+    if (s->request_ns == ALERT_NEVER) {
         return;
     }
     // AL5: the questions of plain members count for each other.
-    if (input->tell.has_post || input->tell.set.has_stations) {
+    if (input->tell.has_sender_role || input->tell.set.has_stations) {
         s->unanswered_ns = ALERT_NEVER;
     } else {
         s->unanswered_ns = MIN(s->unanswered_ns, now_ns);
     }
     if (must_yield(s, facts, input)) {
         int64_t later_ns = now_ns + draw_delay_ns(s, facts);
-        int64_t earliest_ns = now_ns + (ANSWER_GAPS + 1) * facts->times.gap_ns;
-        s->ask_ns = MAX(s->ask_ns, MAX(later_ns, earliest_ns));
-        s->answer_ns = ALERT_NEVER;
+        int64_t earliest_ns = now_ns + (RESPONSE_GAPS + 1) * facts->times.gap_ns;
+        s->request_ns = MAX(s->request_ns, MAX(later_ns, earliest_ns));
+        s->response_ns = ALERT_NEVER;
     }
 }
 
 // AL5: a plain member steps in for an agent with stations only with an alarm, and not at once.
-static void on_failing_keeper(struct alert_sender *s, const struct alert_facts *facts)
+static void on_failing_station_agent(struct alert_sender *s, const struct alert_facts *facts)
 {
     const int64_t now_ns = facts->times.now_ns;
-    s->has_post = false;
+    s->has_sender_role = false;
     s->failing_ns = MIN(s->failing_ns, now_ns);
     const bool has_lasted = now_ns - s->failing_ns >= facts->times.interval_ns;
     if (!has_lasted || facts->news.alarm_ns == ALERT_NEVER) {
@@ -346,12 +346,12 @@ static void on_failing_keeper(struct alert_sender *s, const struct alert_facts *
 }
 
 // AL2: an agent that fails may know of a later message, which it cannot correct itself.
-static void on_failed_question(struct alert_sender *s, const struct alert_facts *facts,
-                               const struct alert_tell *question)
+static void on_failed_request(struct alert_sender *s, const struct alert_facts *facts,
+                              const struct alert_tell *request)
 {
     const int64_t precision_ns = alert_precision_ns(&facts->times);
-    if (question->set.has_stations && !facts->missing.has_stations) {
-        on_failing_keeper(s, facts);
+    if (request->set.has_stations && !facts->missing.has_stations) {
+        on_failing_station_agent(s, facts);
         return;
     }
     // The question may have crossed the receipt.
@@ -361,8 +361,8 @@ static void on_failed_question(struct alert_sender *s, const struct alert_facts 
     if (!is_explained(s, facts) || news_due_ns(s, facts) != ALERT_NEVER) {
         return; // a message follows anyway
     }
-    if (lead_over_ns(s, facts, question) < -precision_ns || is_delivered(s, &question->set)) {
-        s->last.is_known = s->has_post = false;
+    if (lead_over_ns(s, facts, request) < -precision_ns || is_delivered(s, &request->set)) {
+        s->last.is_known = s->has_sender_role = false;
     }
 }
 
@@ -391,9 +391,9 @@ static void on_delivered(struct alert_sender *s, const struct alert_facts *facts
     spend(s, &facts->times, now_ns);
     if (s->attempt == ALERT_STATE) {
         s->last.covered_ns = s->attempted_ns;
-        s->has_post = true;
-        s->retell_ns = now_ns + ANSWER_GAPS * facts->times.gap_ns;
-        tell_receipt(s, facts, effects);
+        s->has_sender_role = true;
+        s->resend_ns = now_ns + RESPONSE_GAPS * facts->times.gap_ns;
+        send_receipt(s, facts, effects);
     }
     s->attempt = ALERT_NONE;
     s->failing_ns = ALERT_NEVER;
@@ -404,10 +404,10 @@ static void on_failed(struct alert_sender *s, const struct alert_facts *facts,
                       struct alert_effects *effects)
 {
     end_round(s);
-    s->has_post = false;
+    s->has_sender_role = false;
     s->is_retrying = !s->last.is_known; // unless a receipt has come meanwhile
     if (s->is_retrying && facts->is_caught_up) {
-        tell_failure(s, facts, effects);
+        send_failure(s, facts, effects);
     }
     s->attempt = ALERT_NONE;
 }
@@ -437,7 +437,7 @@ static bool may_send_blind(const struct alert_sender *s, const struct alert_fact
     if (facts->missing.has_stations || s->last.is_own) {
         return true;
     }
-    return facts->keepers == 0 && facts->agents_before < BLIND_SENDERS;
+    return facts->station_agents == 0 && facts->agents_before < BLIND_SENDERS;
 }
 
 static int64_t blind_due_ns(const struct alert_sender *s, const struct alert_facts *facts)
@@ -459,7 +459,7 @@ static void compare(struct alert_sender *s, const struct alert_facts *facts)
     } else if (s->differs_ns == ALERT_NEVER) {
         s->differs_ns = facts->times.now_ns;
     }
-    const uint32_t count = facts->missing.count + facts->news.told_muted;
+    const uint32_t count = facts->missing.count + facts->news.reported_muted;
     if (!s->last.is_known || count <= s->last.set.count) {
         s->exceeds_ns = ALERT_NEVER;
     } else if (s->exceeds_ns == ALERT_NEVER) {
@@ -470,11 +470,11 @@ static void compare(struct alert_sender *s, const struct alert_facts *facts)
 // AL5: whether this agent would say that nobody is missing, while another may know better.
 static bool is_doubtful_all_clear(const struct alert_facts *facts)
 {
-    return facts->sees_keeper && !facts->missing.has_stations && facts->missing.count == 0;
+    return facts->sees_station_agent && !facts->missing.has_stations && facts->missing.count == 0;
 }
 
 // AL5: the agent with the stations may be restarting, and gets a second question.
-static bool needs_second_question(const struct alert_sender *s, const struct alert_facts *facts)
+static bool needs_second_request(const struct alert_sender *s, const struct alert_facts *facts)
 {
     if (facts->missing.has_stations) {
         return false;
@@ -482,32 +482,32 @@ static bool needs_second_question(const struct alert_sender *s, const struct ale
     if (!s->last.set.has_stations && !is_doubtful_all_clear(facts)) {
         return false;
     }
-    const int64_t asked_ns = s->answer_ns - ANSWER_GAPS * facts->times.gap_ns;
-    return asked_ns - facts->times.wait_ns < s->unanswered_ns;
+    const int64_t requested_ns = s->response_ns - RESPONSE_GAPS * facts->times.gap_ns;
+    return requested_ns - facts->times.wait_ns < s->unanswered_ns;
 }
 
 // AL3: a message is due, and this agent may not send it unasked.
-static void ask_first(struct alert_sender *s, const struct alert_facts *facts,
-                      struct alert_effects *effects)
+static void request_first(struct alert_sender *s, const struct alert_facts *facts,
+                          struct alert_effects *effects)
 {
     const int64_t now_ns = facts->times.now_ns;
-    if (s->ask_ns == ALERT_NEVER) {
-        s->ask_ns = now_ns + draw_delay_ns(s, facts);
+    if (s->request_ns == ALERT_NEVER) {
+        s->request_ns = now_ns + draw_delay_ns(s, facts);
     }
-    if (now_ns >= s->answer_ns && needs_second_question(s, facts)) {
-        s->ask_ns = MIN(s->unanswered_ns, now_ns) + facts->times.wait_ns;
-        s->answer_ns = ALERT_NEVER;
+    if (now_ns >= s->response_ns && needs_second_request(s, facts)) {
+        s->request_ns = MIN(s->unanswered_ns, now_ns) + facts->times.wait_ns;
+        s->response_ns = ALERT_NEVER;
     }
-    if (now_ns < s->ask_ns) {
-        effects->deadline_ns = s->ask_ns;
+    if (now_ns < s->request_ns) {
+        effects->deadline_ns = s->request_ns;
         return;
     }
-    if (s->answer_ns == ALERT_NEVER) {
-        s->answer_ns = now_ns + ANSWER_GAPS * facts->times.gap_ns;
+    if (s->response_ns == ALERT_NEVER) {
+        s->response_ns = now_ns + RESPONSE_GAPS * facts->times.gap_ns;
         s->unanswered_ns = MIN(s->unanswered_ns, now_ns);
-        tell_question(s, facts, false, effects);
+        send_request(s, facts, false, effects);
     }
-    send_at(s, facts, s->answer_ns, ALERT_STATE, effects);
+    send_at(s, facts, s->response_ns, ALERT_STATE, effects);
 }
 
 static void send_state(struct alert_sender *s, const struct alert_facts *facts,
@@ -517,13 +517,13 @@ static void send_state(struct alert_sender *s, const struct alert_facts *facts,
     const bool must_ask = is_doubtful_all_clear(facts);
     if (s->is_retrying && !must_ask) {
         send_at(s, facts, now_ns, ALERT_STATE, effects);
-    } else if (s->has_post && !must_ask) {
+    } else if (s->has_sender_role && !must_ask) {
         send_at(s, facts, due_ns, ALERT_STATE, effects);
     } else if (now_ns < MAX(due_ns, s->resume_ns)) {
         end_round(s);
         effects->deadline_ns = MAX(due_ns, s->resume_ns);
     } else {
-        ask_first(s, facts, effects);
+        request_first(s, facts, effects);
     }
 }
 
@@ -537,7 +537,7 @@ static void on_timer(struct alert_sender *s, const struct alert_facts *facts,
         return;
     }
     if (!facts->is_caught_up) {
-        s->has_post = false;
+        s->has_sender_role = false;
         end_round(s);
         send_at(s, facts, blind_due_ns(s, facts), ALERT_BLIND, effects);
         return;
@@ -546,16 +546,16 @@ static void on_timer(struct alert_sender *s, const struct alert_facts *facts,
         s->resume_ns = now_ns + facts->times.wait_ns;
     }
     // AL2: an agent that has lost the receipt has no reason to ask, if its set is the previous one.
-    if (s->has_post && now_ns >= s->retell_ns) {
-        s->retell_ns = ALERT_NEVER;
-        tell_receipt(s, facts, effects);
+    if (s->has_sender_role && now_ns >= s->resend_ns) {
+        s->resend_ns = ALERT_NEVER;
+        send_receipt(s, facts, effects);
         effects->deadline_ns = now_ns;
         return;
     }
     compare(s, facts);
     send_state(s, facts, effects);
-    if (s->has_post) {
-        effects->deadline_ns = MIN(effects->deadline_ns, s->retell_ns);
+    if (s->has_sender_role) {
+        effects->deadline_ns = MIN(effects->deadline_ns, s->resend_ns);
     }
 }
 
@@ -563,7 +563,7 @@ void alert_sender_init(struct alert_sender *sender, const struct alert_times *ti
 {
     // A new agent cannot know whether the recent past has been told.
     *sender = (struct alert_sender){.last.time_ns = times->now_ns - ALERT_AGE_MAX_NS,
-                                    .last.covered_ns = times->now_ns - alert_calm_ns(times),
+                                    .last.covered_ns = times->now_ns - alert_flap_window_ns(times),
                                     .random = seed,
                                     .full_ns = ALERT_LONG_AGO,
                                     .differs_ns = ALERT_NEVER,
@@ -586,9 +586,9 @@ struct alert_effects alert_sender_step(struct alert_sender *sender, const struct
         if (input->tell.is_receipt) {
             on_receipt(sender, facts, &input->tell);
         } else if (input->tell.has_failed) {
-            on_failed_question(sender, facts, &input->tell);
+            on_failed_request(sender, facts, &input->tell);
         } else {
-            on_question(sender, facts, input, &effects);
+            on_request(sender, facts, input, &effects);
         }
         break;
     case ALERT_INPUT_DELIVERED:
@@ -603,16 +603,16 @@ struct alert_effects alert_sender_step(struct alert_sender *sender, const struct
 
 // --- The format ----------------------------------------------------------------------------------
 
-static const char question_prefix[] = "alert?", receipt_prefix[] = "alert!";
+static const char request_prefix[] = "alert?", receipt_prefix[] = "alert!";
 
 enum { AT_FLAGS = 6, AT_RECEIVER = 7, AT_HASH = 15, AT_COUNT = 23, AT_AGE = 27, AT_LEAD = 33 };
-enum { FLAG_POST = 1, FLAG_STATIONS = 2, FLAG_FAILED = 4 };
+enum { FLAG_SENDER_ROLE = 1, FLAG_STATIONS = 2, FLAG_FAILED = 4 };
 
 void alert_tell_encode(const struct alert_tell *tell, uint64_t receiver,
                        uint8_t bytes[ALERT_TELL_BYTES])
 {
-    memcpy(bytes, tell->is_receipt ? receipt_prefix : question_prefix, AT_FLAGS);
-    bytes[AT_FLAGS] = tell->has_post ? FLAG_POST : 0;
+    memcpy(bytes, tell->is_receipt ? receipt_prefix : request_prefix, AT_FLAGS);
+    bytes[AT_FLAGS] = tell->has_sender_role ? FLAG_SENDER_ROLE : 0;
     bytes[AT_FLAGS] |= tell->set.has_stations ? FLAG_STATIONS : 0;
     bytes[AT_FLAGS] |= tell->has_failed ? FLAG_FAILED : 0;
     be_store(bytes + AT_RECEIVER, receiver, AT_HASH - AT_RECEIVER);
@@ -630,12 +630,12 @@ bool alert_tell_decode(const uint8_t *bytes, size_t len, uint64_t *receiver,
         return false;
     }
     tell->is_receipt = memcmp(bytes, receipt_prefix, AT_FLAGS) == 0;
-    if (!tell->is_receipt && memcmp(bytes, question_prefix, AT_FLAGS) != 0) {
+    if (!tell->is_receipt && memcmp(bytes, request_prefix, AT_FLAGS) != 0) {
         return false;
     }
     int64_t age_ms = (int64_t)be_load(bytes + AT_AGE, AT_LEAD - AT_AGE);
     *receiver = be_load(bytes + AT_RECEIVER, AT_HASH - AT_RECEIVER);
-    tell->has_post = (bytes[AT_FLAGS] & FLAG_POST) != 0;
+    tell->has_sender_role = (bytes[AT_FLAGS] & FLAG_SENDER_ROLE) != 0;
     tell->has_failed = (bytes[AT_FLAGS] & FLAG_FAILED) != 0;
     tell->set.has_stations = (bytes[AT_FLAGS] & FLAG_STATIONS) != 0;
     tell->set.hash = be_load(bytes + AT_HASH, AT_COUNT - AT_HASH);

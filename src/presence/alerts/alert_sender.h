@@ -24,7 +24,7 @@ int64_t alert_precision_ns(const struct alert_times *times);
 // The longest time for which changes are gathered.
 int64_t alert_gather_ns(const struct alert_times *times);
 // The span in which leaves are counted, and after which a name no longer keeps leaving.
-int64_t alert_calm_ns(const struct alert_times *times);
+int64_t alert_flap_window_ns(const struct alert_times *times);
 
 // The missing names, as one agent knows them.
 struct alert_set {
@@ -44,11 +44,11 @@ bool alert_set_is_provisional(const struct alert_set *set);
 struct alert_news {
     int64_t alarm_ns, other_ns; // when that has been gathered
     int64_t review_ns;
-    uint64_t told_hash;  // of the names that this agent takes the last message to have
-    uint64_t items_hash; // differs for different news
-    uint32_t told_muted; // how many names of the last message have been muted since
-    bool has_past;       // there is news that the set does not show
-    bool has_unstable;   // a name keeps leaving
+    uint64_t reported_hash;  // of the names that this agent takes the last message to have
+    uint64_t items_hash;     // differs for different news
+    uint32_t reported_muted; // how many names of the last message have been muted since
+    bool has_past;           // there is news that the set does not show
+    bool has_flapping;       // a name keeps leaving
 };
 
 // The receiver's last message from any agent. The caller stores it.
@@ -63,8 +63,8 @@ struct alert_delivery {
 // A question or a receipt, which agents exchange.
 struct alert_tell {
     bool is_receipt;
-    bool has_post;   // its sender holds the post, or is about to send
-    bool has_failed; // a question whose sender could not deliver `set`
+    bool has_sender_role; // its sender holds the post, or is about to send
+    bool has_failed;      // a question whose sender could not deliver `set`
     struct alert_set set;
     int64_t age_ns;  // of its sender's last delivery; 0 in a plain question of release 0.7.0
     int64_t lead_ns; // from the composition of that message to its delivery
@@ -74,13 +74,13 @@ struct alert_facts {
     struct alert_times times;
     int64_t ready_ns; // no attempt may begin before this time
     const char *self;
-    bool is_hearing;   // all sources
-    bool is_caught_up; // implies `is_hearing`
-    bool sees_keeper;  // another agent that is online has stations
-    bool is_muted;     // this agent's own name
+    bool is_hearing;         // all sources
+    bool is_caught_up;       // implies `is_hearing`
+    bool sees_station_agent; // another agent that is online has stations
+    bool is_muted;           // this agent's own name
     // The other agents that are online and not muted: those with stations, and those whose names
     // come before this agent's.
-    uint32_t keepers, agents_before;
+    uint32_t station_agents, agents_before;
     struct alert_set missing;
     struct alert_news news; // for the sender's present `last`
 };
@@ -112,8 +112,8 @@ struct alert_effects {
 struct alert_sender {
     struct alert_delivery last;
     uint64_t random;
-    bool has_post;
-    int64_t retell_ns; // when the holder repeats its receipt
+    bool has_sender_role;
+    int64_t resend_ns; // when the holder repeats its receipt
     int64_t full_ns;   // when the budget is full again
 
     enum alert_message attempt; // in flight
@@ -124,8 +124,8 @@ struct alert_sender {
     int64_t differs_ns;    // since when no news explains the difference from the last message
     int64_t resume_ns;     // no question comes earlier; ALERT_NEVER until the agent has caught up
     int64_t exceeds_ns;    // since when more names are missing than were delivered
-    int64_t ask_ns;        // of the next question
-    int64_t answer_ns;     // the end of the wait for its answer
+    int64_t request_ns;    // of the next question
+    int64_t response_ns;   // the end of the wait for its answer
     int64_t unanswered_ns; // the first open question of any agent without stations
     int64_t failing_ns;    // since when an agent with stations has been unable to deliver
 

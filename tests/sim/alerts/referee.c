@@ -21,7 +21,7 @@ static bool is_responsible(const struct agent *a)
 }
 
 // Whether the agents with stations that run all fail, so that plain members send only alarms.
-static bool are_keepers_barred(void)
+static bool are_station_agents_barred(void)
 {
     bool runs = false;
     FOR_AGENTS (a) {
@@ -45,7 +45,7 @@ bool is_true(void)
         known |= is_responsible(a) && a->has_stations == has_stations ? view_of(a) : 0;
     }
     const unsigned lacking = known & ~world.state.names;
-    if (are_keepers_barred()) {
+    if (are_station_agents_barred()) {
         return (lacking & ~(unsigned)OLD) == 0; // which was older than their last message
     }
     if (lacking != 0 || world.state.time == 0) {
@@ -112,7 +112,7 @@ static bool is_within_a_told_one(int name, const struct true_absence *absence)
     return is_believed;
 }
 
-static bool is_told(int name, const struct true_absence *absence)
+static bool is_reported(int name, const struct true_absence *absence)
 {
     if (is_within_a_told_one(name, absence)) {
         return true;
@@ -146,7 +146,7 @@ static bool could_be_told(int name, int number, int chance)
     FOR_AGENTS (a) {
         is_followed |= is_able(a) && (a->has_stations || name < FIRST_STATION);
     }
-    if (chance == world.now && (!is_followed || are_keepers_barred())) {
+    if (chance == world.now && (!is_followed || are_station_agents_barred())) {
         return false;
     }
     // The row has dropped it.
@@ -185,7 +185,7 @@ void judge_absences(bool has_faults)
         const struct history *history = &world.histories[name];
         for (int i = 0; i < history->count; i++) {
             const struct true_absence *absence = &history->absences[i];
-            if (must_be_told(name, i, has_faults) && !is_told(name, absence)) {
+            if (must_be_told(name, i, has_faults) && !is_reported(name, absence)) {
                 snprintf(rule, sizeof rule, "the absence of %d from %d to %d is in a message", name,
                          absence->left, absence->joined);
                 expect(false, rule);
@@ -288,9 +288,9 @@ static bool note_sight(void)
 // An agent with stations is enough. Without any, one agent may have died with the broker.
 static bool has_witness(void)
 {
-    const unsigned keepers = agents_with_stations();
-    if ((world.sight.online & keepers) != 0) {
-        return (world.sight.witnesses & keepers) != 0;
+    const unsigned station_agents = agents_with_stations();
+    if ((world.sight.online & station_agents) != 0) {
+        return (world.sight.witnesses & station_agents) != 0;
     }
     const int lost = __builtin_popcount(world.sight.online & ~world.sight.witnesses);
     return world.sight.witnesses != 0 && lost <= 1;
@@ -307,11 +307,12 @@ void judge_blindness(void)
     if (seconds == LIMIT && (is_spaced || was_budget_spent(world.now))) {
         return;
     }
-    bool is_told = false;
+    bool is_reported = false;
     for (const struct message *m = world.log; m < world.log + world.messages; m++) {
-        is_told |= m->is_blind && m->time > world.sight.time;
+        is_reported |= m->is_blind && m->time > world.sight.time;
     }
-    expect(is_told || !has_witness(), "if no agent can hear for five minutes, a message says so");
+    expect(is_reported || !has_witness(),
+           "if no agent can hear for five minutes, a message says so");
 }
 
 // A plain member's message says that it omits the stations.

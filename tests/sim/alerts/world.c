@@ -73,15 +73,16 @@ static enum alert_status status_in(const struct scene *scene, unsigned bit)
     if ((scene->missing & bit) != 0) {
         return (scene->stopped & bit) != 0 ? ALERT_STOPPED : ALERT_MISSING;
     }
-    return (scene->wavering & bit) != 0 ? ALERT_WAVERING : ALERT_THERE;
+    return (scene->leave_pending & bit) != 0 ? ALERT_LEAVE_PENDING : ALERT_PRESENT;
 }
 
 // A row has the last two absences.
-static struct alert_sighting read_row(const struct agent *a, int name, enum alert_status status)
+static struct alert_register_view read_row(const struct agent *a, int name,
+                                           enum alert_status status)
 {
     const struct history *history = &world.histories[name];
     const int now = world.now - a->lag;
-    struct alert_sighting row = {.status = status, .unmuted_ns = ALERT_LONG_AGO};
+    struct alert_register_view row = {.status = status, .unmuted_ns = ALERT_LONG_AGO};
     int count = status == ALERT_FORGOTTEN ? 0 : history->count;
     if (history->unmuted != 0 && history->unmuted <= now) {
         row.unmuted_ns = history->unmuted * NS_PER_S;
@@ -95,8 +96,8 @@ static struct alert_sighting read_row(const struct agent *a, int name, enum aler
             row.since_ns = absence->left * NS_PER_S;
         } else {
             row.absences[i] =
-                (struct alert_spell){absence->left * NS_PER_S, absence->joined * NS_PER_S,
-                                     absence->is_orderly ? ALERT_STOPPED : ALERT_MISSING, false};
+                (struct alert_period){absence->left * NS_PER_S, absence->joined * NS_PER_S,
+                                      absence->is_orderly ? ALERT_STOPPED : ALERT_MISSING, false};
         }
     }
     return row;
@@ -118,10 +119,10 @@ static void survey(struct agent *a, const struct scene *scene)
         if (a->is_current) {
             alert_name_note(&a->names[i], times, status, times->now_ns);
         } else {
-            const struct alert_sighting row = read_row(a, i, status);
-            alert_name_recall(&a->names[i], times, &row, horizon_ns);
+            const struct alert_register_view row = read_row(a, i, status);
+            alert_name_catch_up(&a->names[i], times, &row, horizon_ns);
         }
-        if (a->told[i] == ALERT_UNTOLD && alert_name_is_idle(&a->names[i], horizon_ns)) {
+        if (a->reported[i] == ALERT_UNREPORTED && alert_name_is_idle(&a->names[i], horizon_ns)) {
             clear_record(a, i);
             a->names[i].status = status;
         }
@@ -130,7 +131,7 @@ static void survey(struct agent *a, const struct scene *scene)
     a->has_news = false;
 }
 
-static bool sees_keeper(const struct agent *a, const struct scene *scene)
+static bool sees_station_agent(const struct agent *a, const struct scene *scene)
 {
     FOR_AGENTS (other) {
         const unsigned bit = 1U << (other - world.agents);
@@ -143,11 +144,11 @@ static bool sees_keeper(const struct agent *a, const struct scene *scene)
 
 static void count_agents(struct agent *a, const struct scene *scene)
 {
-    a->facts.keepers = a->facts.agents_before = 0;
+    a->facts.station_agents = a->facts.agents_before = 0;
     FOR_AGENTS (other) {
         const unsigned bit = 1U << (other - world.agents);
         if (other != a && (scene->running & ~scene->muted & bit) != 0) {
-            a->facts.keepers += other->has_stations;
+            a->facts.station_agents += other->has_stations;
             a->facts.agents_before += other < a;
         }
     }
@@ -170,7 +171,7 @@ static void update_facts(struct agent *a)
     a->seen_scene = scene;
     facts->is_hearing = hears(a);
     facts->is_caught_up = is_caught_up;
-    facts->sees_keeper = sees_keeper(a, &scene);
+    facts->sees_station_agent = sees_station_agent(a, &scene);
     facts->is_muted = (scene.muted & 1U << (a - world.agents)) != 0;
     facts->missing =
         (struct alert_set){names, (uint32_t)__builtin_popcount(names),
@@ -194,7 +195,7 @@ void restart(struct agent *a, int seconds, enum agent_file file)
 {
     const struct alert_delivery stored = a->sender.last;
     const struct alert_times *times = &a->facts.times;
-    const bool has_names = file == FILE_KEPT && a->reader.covered_ns == stored.covered_ns;
+    const bool has_names = file == FILE_KEPT && a->knowledge.covered_ns == stored.covered_ns;
     trace("%s restarts in %d s with file %d", a->name, seconds, (int)file);
     a->down = world.now + seconds;
     a->message.time = 0;
@@ -202,16 +203,17 @@ void restart(struct agent *a, int seconds, enum agent_file file)
     a->facts.times.now_ns = world.now * NS_PER_S;
     a->facts.news = (struct alert_news){.alarm_ns = ALERT_NEVER, .other_ns = ALERT_NEVER};
     for (int i = 0; i < NAMES; i++) {
-        const struct alert_spell *spell = alert_told_spell(&a->reader, &a->names[i], times);
-        const int64_t since_ns = spell != NULL ? spell->began_ns : stored.covered_ns;
+        const struct alert_period *period =
+            alert_reported_period(&a->knowledge, &a->names[i], times);
+        const int64_t since_ns = period != NULL ? period->began_ns : stored.covered_ns;
         clear_record(a, i);
         if (!has_names) {
-            a->told[i] = ALERT_UNTOLD;
+            a->reported[i] = ALERT_UNREPORTED;
         }
-        if (a->told[i] != ALERT_UNTOLD) {
+        if (a->reported[i] != ALERT_UNREPORTED) {
             alert_name_note(&a->names[i], times, ALERT_MISSING, since_ns);
         }
-        if (a->told[i] == ALERT_HELD) {
+        if (a->reported[i] == ALERT_HELD) {
             a->names[i].hold.ended_ns = stored.covered_ns + 2 * alert_precision_ns(times);
         }
     }
@@ -221,9 +223,10 @@ void restart(struct agent *a, int seconds, enum agent_file file)
     } else {
         world.amnesia = a->amnesia = world.now;
     }
-    a->reader = (struct alert_reader){.told = a->told, .covered_ns = a->sender.last.covered_ns};
+    a->knowledge =
+        (struct alert_knowledge){.reported = a->reported, .covered_ns = a->sender.last.covered_ns};
     if (file != FILE_LOST && !has_names) {
-        a->reader.covered_ns = ALERT_LONG_AGO;
+        a->knowledge.covered_ns = ALERT_LONG_AGO;
     }
 }
 
@@ -238,14 +241,14 @@ static struct message compose(const struct agent *a, bool is_blind)
                               .is_provisional =
                                   !is_blind && alert_set_is_provisional(&a->facts.missing)};
     for (int i = 0; i < NAMES && !is_blind; i++) {
-        const unsigned items = alert_items(&a->reader, a->names, (uint32_t)i, times);
+        const unsigned items = alert_items(&a->knowledge, a->names, (uint32_t)i, times);
         const unsigned unstable = ALERT_ITEM_KEEPS_LEAVING | ALERT_ITEM_STAYS_AWAY;
         message.back |= (items & ALERT_ITEM_BACK) != 0 ? 1U << i : 0;
         message.was_away |= (items & ALERT_ITEM_WAS_AWAY) != 0 ? 1U << i : 0;
         message.keeps_leaving |= (items & unstable) != 0 ? 1U << i : 0;
         message.names_mutes |= (items & ALERT_ITEM_UNMUTED) != 0;
     }
-    message.names_mutes |= alert_reminder_ns(muted_ns(), times->now_ns) > a->reader.covered_ns;
+    message.names_mutes |= alert_reminder_ns(muted_ns(), times->now_ns) > a->knowledge.covered_ns;
     return message;
 }
 
@@ -265,8 +268,8 @@ static void step(struct agent *a, struct alert_input input)
 {
     struct alert_facts *facts = &a->facts;
     if (a->is_current && !a->has_news) {
-        alert_reader_follow(&a->reader, a->names, NAMES, &a->sender.last, &facts->times);
-        facts->news = alert_news_survey(&a->reader, a->names, NAMES, muted_ns(), &facts->times);
+        alert_knowledge_update(&a->knowledge, a->names, NAMES, &a->sender.last, &facts->times);
+        facts->news = alert_news_survey(&a->knowledge, a->names, NAMES, muted_ns(), &facts->times);
     }
     const struct alert_effects effects = alert_sender_step(&a->sender, facts, &input);
     struct tells *tells = &world.tells[world.now % 2];
@@ -275,7 +278,7 @@ static void step(struct agent *a, struct alert_input input)
     if (effects.has_tell && hears(a)) {
         expect(tells->count < TELLS_MAX, "answers are not answered");
         trace("%s %s%s%s%s %" PRIx64, a->name, effects.tell.is_receipt ? "confirms" : "asks",
-              effects.tell.has_post ? " post" : "", effects.tell.has_failed ? " failed" : "",
+              effects.tell.has_sender_role ? " post" : "", effects.tell.has_failed ? " failed" : "",
               a->has_stations ? "" : " plain", effects.tell.set.hash);
         tells->from[tells->count] = (int)(a - world.agents);
         alert_tell_encode(&effects.tell, world.seed, tells->bytes[tells->count++]);
@@ -379,7 +382,7 @@ static void hear_stations(struct scene *scene, const struct scene *before)
 static struct scene next_scene(const struct scene *before)
 {
     struct scene scene = {
-        .muted = world.muted, .wavering = world.wavering, .forgotten = world.forgotten};
+        .muted = world.muted, .leave_pending = world.leave_pending, .forgotten = world.forgotten};
     unsigned agents = 0;
     hear_stations(&scene, before);
     FOR_AGENTS (a) {

@@ -27,7 +27,7 @@ struct message {
 
 // What the register says in one second.
 struct scene {
-    unsigned missing, stopped, muted, wavering, forgotten, running, unheard;
+    unsigned missing, stopped, muted, leave_pending, forgotten, running, unheard;
 };
 
 struct true_absence {
@@ -47,8 +47,8 @@ struct history {
 struct agent {
     struct alert_sender sender;
     struct alert_name names[NAMES];
-    enum alert_told told[NAMES];
-    struct alert_reader reader;
+    enum alert_reported reported[NAMES];
+    struct alert_knowledge knowledge;
     struct alert_facts facts;
     struct scene seen_scene;
     bool is_current, has_news;
@@ -75,8 +75,8 @@ struct world {
     int now, count, latency;
     double loss; // of tells, and of the receiver's responses
     struct agent agents[AGENTS_MAX];
-    unsigned dead, muted, wavering, forgotten; // the tests set these
-    int endless_mute;                          // since when there is one; 0: there is none
+    unsigned dead, muted, leave_pending, forgotten; // the tests set these
+    int endless_mute;                               // since when there is one; 0: there is none
     struct scene scenes[LAGS];
     struct history histories[NAMES];
     int outage;  // until when the broker is down
