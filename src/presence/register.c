@@ -282,8 +282,11 @@ void register_set_row(struct name_register *names, struct register_entry *entry,
     names->counts[entry->row.state]--;
     names->counts[row->state]++;
     entry->row = *row;
-    (row->is_event_pending ? register_mark_pending : register_clear_pending)(names, entry,
-                                                                             PENDING_EVENT);
+    if (row->is_event_pending) {
+        register_mark_pending(names, entry, PENDING_EVENT);
+    } else {
+        register_clear_pending(names, entry, PENDING_EVENT);
+    }
     register_touch(names, entry);
 }
 

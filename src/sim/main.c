@@ -96,7 +96,11 @@ static int simulate(const struct sim_options *options)
     if (observers.plot != NULL) {
         plot_print(observers.plot, stdout);
     }
-    (options->json ? summary_print_json : summary_print_table)(&result, stdout);
+    if (options->json) {
+        summary_print_json(&result, stdout);
+    } else {
+        summary_print_table(&result, stdout);
+    }
     const struct html_head head = {"A run of actor-sim", options->seed + options->runs - 1,
                                    options->plan.nodes, options->plan.params};
     bool is_written = observers.html == NULL || write_html(options, observers.html, &head);

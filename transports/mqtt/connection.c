@@ -306,7 +306,11 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     if (found[0] != '\0') {
         host_log(&transport->config, ACTOR_LOG_NOTICE, "%s", found);
     }
-    (transport->is_plain ? subscribe_plain : subscribe_all)(transport);
+    if (transport->is_plain) {
+        subscribe_plain(transport);
+    } else {
+        subscribe_all(transport);
+    }
 }
 
 static void forget_flapping(struct actor_transport *transport)

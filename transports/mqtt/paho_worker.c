@@ -525,7 +525,11 @@ static void *run_thread(void *context)
         } else if (is_loop_late(worker) && !loop_resumes(worker)) {
             withdraw(worker);
         } else if ((item = next_request(worker)) != NULL) {
-            (item->type == MQTT_CONNECT ? run_connect : run)(worker, item);
+            if (item->type == MQTT_CONNECT) {
+                run_connect(worker, item);
+            } else {
+                run(worker, item);
+            }
         } else if (may_sender_sleep(worker) && clock_monotonic_ns() >= worker->wake_ns) {
             wake_sender(worker);
         } else if (worker->phase != BROKEN) {

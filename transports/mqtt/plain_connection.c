@@ -217,7 +217,11 @@ void mqtt_plain_handle(struct actor_transport *transport, const struct mqtt_item
     }
     switch (item->type) {
     case MQTT_CONNECT:
-        (item->code == 0 ? mqtt_connection_accepted : mqtt_connection_failed)(transport, item);
+        if (item->code == 0) {
+            mqtt_connection_accepted(transport, item);
+        } else {
+            mqtt_connection_failed(transport, item);
+        }
         break;
     case MQTT_LOST:
         mqtt_connection_lost(transport, item);

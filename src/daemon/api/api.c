@@ -580,8 +580,11 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (is_renewal) {
         event_stream_publish_transient(api->events, event->group, json);
     } else if (!agent_group_delays(group, event)) {
-        (event->shard != NULL ? event_stream_publish_in_burst
-                              : event_stream_publish)(api->events, event->group, json);
+        if (event->shard != NULL) {
+            event_stream_publish_in_burst(api->events, event->group, json);
+        } else {
+            event_stream_publish(api->events, event->group, json);
+        }
     }
 }
 

@@ -57,7 +57,11 @@ static void read_states(void *context, bool begins)
 {
     const struct group_register *self = context;
     const struct register_topic filter = register_topic(self, "state", "+");
-    (begins ? actor_client_subscribe : actor_client_unsubscribe)(self->client, filter.text);
+    if (begins) {
+        actor_client_subscribe(self->client, filter.text);
+    } else {
+        actor_client_unsubscribe(self->client, filter.text);
+    }
 }
 
 static bool hears(void *context, uint16_t source)

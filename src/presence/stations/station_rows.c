@@ -368,8 +368,11 @@ void station_publisher_read(struct station_publisher *p, const char *name,
     }
     if (entry != NULL && row.serial <= entry->row.serial) {
         bool is_current = row.serial == entry->row.serial && row.state == entry->row.state;
-        (is_current ? register_clear_pending : register_mark_pending)(names, entry,
-                                                                      PENDING_STATE_REPEAT);
+        if (is_current) {
+            register_clear_pending(names, entry, PENDING_STATE_REPEAT);
+        } else {
+            register_mark_pending(names, entry, PENDING_STATE_REPEAT);
+        }
         // The station may have returned during the outage; station_recovery.c ends the hold.
         // A broker that fails to take states has not gone back, and must be reported soon.
         const bool lacks_leave = name_is_joined(row.state) && entry->row.state == NAME_OFFLINE;

@@ -72,13 +72,21 @@ static bool answers_upgrade(struct probe *probe, int fd)
     return exchange(probe, fd, request, strlen(request), "HTTP/1.1 101");
 }
 
+static bool answers(struct probe *probe, int fd)
+{
+    if (probe->broker.path != NULL) {
+        return answers_upgrade(probe, fd);
+    }
+    return answers_connect(probe, fd);
+}
+
 static void probe_session(struct probe *probe, int fd)
 {
     const struct mqtt_broker *broker = &probe->broker;
     const char *failure = broker->tls ? mqtt_tls_connect(&probe->tls, fd, broker->host) : NULL;
     if (failure != NULL) {
         fail(probe, probe->tls.is_refused ? PROBE_REFUSED : PROBE_NO_TLS, failure);
-    } else if (!(broker->path != NULL ? answers_upgrade : answers_connect)(probe, fd)) {
+    } else if (!answers(probe, fd)) {
         fail(probe, PROBE_UNANSWERED, "it does not answer on a new connection");
     }
 }

@@ -37,9 +37,11 @@ static bool restore_row(const struct loader *loader, const char *text, size_t le
         register_restore(store->names, parsed.name, &parsed.row, loader->now);
     if (entry != NULL) {
         register_store_set_details(store, entry, parsed.details);
-        (store->source == JOURNAL_STATIONS ? shared_timeout_restore_station
-                                           : shared_timeout_restore_member)(
-            entry, &parsed.timeout, store->was_orderly, loader->now);
+        if (store->source == JOURNAL_STATIONS) {
+            shared_timeout_restore_station(entry, &parsed.timeout, store->was_orderly, loader->now);
+        } else {
+            shared_timeout_restore_member(entry, &parsed.timeout, store->was_orderly, loader->now);
+        }
     }
     return true;
 }

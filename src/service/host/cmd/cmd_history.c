@@ -50,7 +50,11 @@ int cmd_history(const struct agent *agent, const struct args *args)
     if (history == NULL) {
         return status;
     }
-    (args->is_json ? print_json : print_incidents)(json_object_get(history, "incidents"));
+    if (args->is_json) {
+        print_json(json_object_get(history, "incidents"));
+    } else {
+        print_incidents(json_object_get(history, "incidents"));
+    }
     json_decref(history);
     return STATUS_OK;
 }
