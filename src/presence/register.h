@@ -147,57 +147,103 @@ enum pending_work {
 };
 enum { PENDING_KINDS = PENDING_EVENT + 1 };
 
+// What only a member's entry has. The fields are grouped by the file that sets them; another file
+// changes one only where its comment says so.
+struct member_fields {
+    // member_register.c
+    int64_t grace_ns; // the end of the member's grace period, before which silence is no leave
+    // Since when the row or the event topic has contradicted the observation; 0: both agree with
+    // it. member_rows.c resets it at each change.
+    int64_t differs_ns;
+    int64_t heard_ns; // when the member was last heard, or the last interruption has ended
+    int64_t left_ns;  // when the engine last lost this member without a `left`; only for agents
+    // Rule T8: no event after the row's last one can be on the topic. member_events.c and
+    // member_rows.c set it again when the row gets another event.
+    bool is_confirmed;
+    bool has_stored_events; // this agent's files have each event that it has published for the name
+    bool has_emitted_join;  // the last event that this agent has emitted for the name was a join
+    bool has_joined;        // the engine of this process has reported a join of the member
+    bool is_unheard;        // the member has not been heard since the last interruption
+
+    // member_events.c. An interruption or another event claim clears both.
+    bool is_claim_own; // this agent has made the row's event claim
+    // No interruption has occurred since some agent made that claim. member_rows.c copies this from
+    // the rows of other agents.
+    bool is_claim_fresh;
+
+    // member_rows.c
+    enum name_reason reason; // the reason of the change at `changed_ns`; a late `left` corrects it
+    int64_t changed_ns;      // when this agent observed a change that the row lacks; 0: none
+    int64_t claimed_ns;      // when the row got its event claim
+};
+
+// What only a station's entry has, grouped like struct member_fields.
+struct station_fields {
+    // station_sessions.c (rule R20)
+    uint32_t previous_session; // the session that the observed one has replaced; 0: none
+    uint32_t old_session;      // a replaced session that is kept until it would expire; 0: none
+    int64_t displaced_ns;      // when `previous_session` was replaced; 0: it was not online then
+    int64_t replaced_ns;       // when `old_session` was replaced
+    int64_t suspected_ns;      // when a replaced session first reported again
+    int64_t duplicate_ns;      // two devices may be using the name until this time
+    uint8_t returns;           // reports of replaced sessions since `suspected_ns`; saturates
+
+    // station_register.c
+    bool was_heard;    // this process has received a report of the station
+    bool has_new_tags; // the row lacks the station's latest tags, until station_rows.c changes it
+    enum name_state retained; // the state in the station's retained message; unknown: superseded
+    int64_t replay_ns;        // until this time, a bridge may be repeating retained messages
+
+    // station_outbox.c (rule R4)
+    // When this agent published an event that the row had before its takeover; 0: it has not.
+    // station_rows.c resets it when it marks the row as in doubt.
+    int64_t resumed_ms;
+    // This agent has published an event of the station since its takeover, which clears the flag.
+    // station_rows.c sets it as soon as the event is due.
+    bool has_published_event;
+
+    // station_recovery.c (rule R16). station_rows.c clears both at an event, and marks a row from a
+    // state topic as unverified.
+    bool is_unverified; // the row may be outdated, so its `initial` event is not emitted yet
+    bool may_lack_join; // the event topic may end with a leave that the row lacks
+
+    // The caller, for watched devices
+    uint32_t birth;     // the sequence number in a Sparkplug node's last birth message; 0: unknown
+    uint32_t old_birth; // the sequence number in the birth message before the last; 0: unknown
+    uint64_t watches;   // a bit for each watch that has matched the name
+};
+
+// One name in the register. The fields are grouped like those of struct member_fields.
 struct register_entry {
-    uint64_t key;             // 0: the entry is unused
-    uint64_t version;         // the register's `version` at the last change of `row`
-    int64_t ended_ns;         // when `row` became offline or forgotten
-    int64_t state_written_ns; // when this agent last changed or wrote the state topic; 0: never
-    struct register_time absence_learned; // when this process got the row's last absence
-    struct register_row row;
-    struct observation observed;
+    // register.c
+    uint64_t key;            // register_key() of the name; 0: the entry is unused
+    uint64_t version;        // the register's `version` at the last change that must be stored
+    struct register_row row; // what the agents agree on; register_set_row() replaces it
+    // When the row became offline or forgotten. A stored or received row backdates it by its age.
+    int64_t ended_ns;
+    uint32_t next; // the number, from 1, of the next entry in the bucket or in the unused list
+    char name[REGISTER_NAME_BYTES]; // the member's or station's name, terminated by NUL
+
+    // state_topics.c
+    bool is_state_held; // the state topic is not repeated; see state_topics_hold()
+
+    // row_absences.c. register_set_row() resets both when the row gets another absence.
+    bool has_made_leave; // this process has made the leave of the row's last absence
+    struct register_time absence_learned; // when this process made or received the last absence
+
+    // state_topics.c and station_rows.c
+    int64_t state_written_ns; // when this agent last wrote or changed the state topic; 0: never
+
+    // member_register.c or station_register.c
+    struct observation observed; // what this agent itself knows of the name
+
+    // The caller
+    char *details; // the name's address, version and tags as JSON; may be NULL
+
     union {
-        struct {
-            int64_t grace_ns;   // silence does not end the membership before this time
-            int64_t differs_ns; // since when the topic contradicts the observation; 0: it does not
-            int64_t heard_ns;
-            int64_t changed_ns; // of the last change that the row's state lacks; 0: there is none
-            int64_t left_ns;    // of the engine's last leave, unless the member has announced that
-            int64_t claimed_ns; // when the row got its claim
-            enum name_reason reason; // of that change
-            bool is_claim_own;       // this agent has made that claim since the last interruption
-            bool is_claim_fresh;     // some agent has made it, and nothing has interrupted its way
-            bool is_confirmed;       // likewise the row's last event, so no later one has escaped
-            bool has_stored_events;  // this agent's files have every event that it has published
-            bool has_emitted_join;   // this agent's last local event was a join
-            bool has_joined;         // the engine of this process
-            bool is_unheard;         // it has not been heard since the last interruption
-        } member;
-        struct {
-            int64_t replaced_ns;  // when `old_session` last gave way to another
-            int64_t displaced_ns; // when `previous_session` gave way while it was online; or 0
-            int64_t suspected_ns; // when a replaced session first reported again
-            int64_t duplicate_ns; // two devices may be using the name until this time
-            int64_t replay_ns;    // until then, a bridge may be repeating its retained messages
-            int64_t resumed_ms;   // when this agent published an event from before its takeover
-            uint64_t watches;     // for the caller: a bit for each watch that has given this name
-            uint32_t birth;       // for the caller: the number of a Sparkplug node's last birth
-            uint32_t old_birth;   // and of the one before; 0: unknown
-            uint32_t old_session;
-            uint32_t previous_session; // the one that the observed session has replaced
-            enum name_state retained;  // its retained word, unless a message has followed that
-            uint8_t returns;           // of replaced sessions since `suspected_ns`; saturates
-            bool was_heard;            // by this process
-            bool has_new_tags;         // its row and its state topic lack them
-            bool has_published_event;  // this agent has published its event since taking over
-            bool is_unverified;        // rule R16: the row is not announced yet
-            bool may_lack_join;        // rule R16: the topic may have a leave that the row lacks
-        } station;
+        struct member_fields member;
+        struct station_fields station;
     };
-    char *details;       // for the caller
-    uint32_t next;       // the next entry of the bucket or of the unused ones, from 1
-    bool is_state_held;  // see state_topics_hold()
-    bool has_made_leave; // this process has made that absence's leave, at `absence_learned`
-    char name[REGISTER_NAME_BYTES];
 };
 
 struct register_ops {
