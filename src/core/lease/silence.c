@@ -8,15 +8,16 @@
 #include "silence_times.h"
 
 enum {
-    // A node that has not shown that it can respond gets this many questions, and no verdict.
+    // A node that has not shown that it can respond is on trial: it gets this many questions, and
+    // does not expire for ignoring them.
     TRIAL_QUESTIONS = 3,
-    // After this many, a node that has only heard them asks too. With fewer, the nodes that miss a
-    // response would keep each other asking.
+    // After this many questions of other nodes, this node asks too. With fewer, the nodes that miss
+    // a response would keep each other asking.
     JOINING_QUESTIONS = 4,
-    ROUND_TRIP_GAPS = 2,
-    ROLL_CALL_GAPS = 4,     // between two responses of one node to roll calls
-    QUESTIONS_PER_GAP = 32, // of one node, however many members are silent
-    SEARCH_CYCLES = 12,     // in each of which a member that has expired is asked again
+    ROUND_TRIP_GAPS = 2,    // the time for a question and its response
+    ROLL_CALL_GAPS = 4,     // the least time between two responses of one node to roll calls
+    QUESTIONS_PER_GAP = 32, // the most that one node asks, however many members are silent
+    SEARCH_CYCLES = 12,     // a member that has expired is asked again in each of these cycles
 };
 
 void silence_init(struct engine *e)
@@ -69,22 +70,40 @@ bool silence_is_asked(const struct node *node)
     return node->inquiry.count > 0 && node->inquiry.alive_ns == alive_ns(node);
 }
 
-// Whether the node has left in a way that a blackout explains, and would not soon send unasked.
+// Rule H6: a node that has left is asked again if a blackout explains its leave, because it would
+// not soon send unasked.
 static bool is_sought(const struct engine *e, const struct node *node)
 {
-    if (node->member || node->is_leave_tentative || !node->gone || node->has_left) {
+    // Only a node that has left is sought.
+    if (node->member || !node->gone) {
         return false;
     }
-    if (!node->can_respond || !liveness_may_respond(e)) {
+    // The ordinary questions go on while the leave is tentative.
+    if (node->is_leave_tentative) {
         return false;
     }
+    // The node's own `left` is no effect of a blackout.
+    if (node->has_left) {
+        return false;
+    }
+    // A question is useless unless the node can respond to it.
+    if (!node->can_respond) {
+        return false;
+    }
+    // A local node that only listens sends no questions.
+    if (!liveness_may_respond(e)) {
+        return false;
+    }
+    // The search ends after SEARCH_CYCLES questions.
     if (e->now_ns > node->gone_ns + (SEARCH_CYCLES + 1) * e->params.cycle_ns) {
         return false;
     }
-    // Serf reports the failure of a host, but its return makes no node a member (rule H1).
+    // Serf reports the failure of a host, but its return makes no node a member (rule H1). Only a
+    // node that has promised heartbeats returns unasked.
     if (e->config.has_ghosts && !node->timed_out) {
         return node->promised_ms == 0;
     }
+    // Any other node is sought if it has left because all its questions went without a response.
     return silence_is_asked(node) && node->inquiry.count >= SILENCE_QUESTIONS;
 }
 
@@ -104,15 +123,26 @@ void silence_restart(struct engine *e)
     }
 }
 
+// Questions that several nodes ask at about the same time count as one.
+static bool begins_round(const struct engine *e, const struct node *node)
+{
+    if (node->inquiry.count == 0) {
+        return true;
+    }
+    return e->now_ns - node->inquiry.asked_ns >= round_ns(e, node) / 2;
+}
+
+// Rule H6: every node counts the questions that it sends or receives, at most one in half a round.
 static void count_question(struct engine *e, struct node *node, struct name asker)
 {
     struct member_inquiry *inquiry = inquiry_of(node);
     if (is_sought(e, node)) {
+        // A question to a node that has left only postpones the next one.
         inquiry->asked_ns = e->now_ns;
     } else if (inquiry->count >= SILENCE_QUESTIONS) {
+        // A question after the last one does not postpone the expiry.
         return;
-    } else if (inquiry->count == 0 || e->now_ns - inquiry->asked_ns >= round_ns(e, node) / 2) {
-        // Questions that several nodes ask at about the same time count as one.
+    } else if (begins_round(e, node)) {
         inquiry->count++;
         inquiry->asked_ns = e->now_ns;
     }
@@ -121,7 +151,9 @@ static void count_question(struct engine *e, struct node *node, struct name aske
     if (order >= 0) {
         inquiry->is_own = order == 0;
     }
-    if (inquiry->due_ns != 0 || inquiry->count >= JOINING_QUESTIONS) {
+    // A node that takes part in the questions plans its next step again after this round.
+    bool takes_part = inquiry->due_ns != 0 || inquiry->count >= JOINING_QUESTIONS;
+    if (takes_part) {
         check_by(e, inquiry->asked_ns + round_ns(e, node));
     }
     inquiry->due_ns = 0;
@@ -145,9 +177,11 @@ static bool shows_ability_at_once(const struct engine *e)
     return e->config.lacks_presence && e->config.lease_ns == 0;
 }
 
-// A node also shows that it can respond after its own `init`, and when it is no longer ready.
-static bool owes_response(const struct engine *e)
+// Rule H6: a node shows that it can respond after each `init`, including its own, and when it
+// ceases to be ready.
+static bool is_response_pending(const struct engine *e)
 {
+    // A node that is no longer ready has sent no lease message since its `vers`.
     if (!is_ready(e) && e->liveness.sent_ns < e->vers.last_end_ns) {
         return true;
     }
@@ -159,29 +193,65 @@ static bool owes_response(const struct engine *e)
     return e->liveness.sent_ns <= later(e->silence.called_ns, joined_ns);
 }
 
-// The response waits for a turn, so that a mass start gets its turn holder first (invariant I18).
+// Whether this node has sent its `init`, and the lease message that directly follows it is due.
+static bool is_first_response_due(const struct engine *e)
+{
+    if (!shows_ability_at_once(e)) {
+        return false;
+    }
+    // One lease message after the `init` is enough.
+    if (e->liveness.sent_ns >= e->join.listen_start_ns) {
+        return false;
+    }
+    return e->join.init_ns == NEVER;
+}
+
+// Rule H6: every node that has joined responds to a roll call with a lease message.
 void silence_schedule_response(struct engine *e)
 {
-    if (!e->config.asking.has_roll_call || e->silence.response_ns != NEVER) {
+    if (!e->config.asking.has_roll_call) {
         return;
     }
-    if (!e->join.has_joined || has_heartbeats(e)) {
+    // One response serves all roll calls up to its time.
+    if (e->silence.response_ns != NEVER) {
         return;
     }
-    bool has_sent = e->liveness.sent_ns >= e->join.listen_start_ns;
-    if (shows_ability_at_once(e) && !has_sent && e->join.init_ns == NEVER) {
+    // A node that only listens sends nothing.
+    if (!e->join.has_joined) {
+        return;
+    }
+    // Frequent heartbeats replace the response.
+    if (has_heartbeats(e)) {
+        return;
+    }
+    if (is_first_response_due(e)) {
         e->silence.response_ns = e->now_ns;
-    } else if (e->join.phase == PHASE_RUNNING && owes_response(e)) {
+        return;
+    }
+    // Any other response waits until the listening has ended, so that a mass start gets its turn
+    // holder first (invariant I18).
+    if (e->join.phase != PHASE_RUNNING) {
+        return;
+    }
+    if (is_response_pending(e)) {
         e->silence.response_ns = later(e->now_ns + random_delay_ns(e),
                                        e->liveness.sent_ns + ROLL_CALL_GAPS * e->params.gap_ns);
     }
 }
 
-// Whether this node asks those by name that have not responded to a roll call. Release 0.7.0 knows
-// no roll call, and a response may be lost.
+// Whether this node asks each member that has not responded to a roll call. Release 0.7.0 knows no
+// roll call, and a response may be lost.
 static bool completes_roll_calls(const struct engine *e)
 {
-    return e->config.asking.has_roll_call && e->join.has_joined && e->liveness.promised_ms == 0;
+    if (!e->config.asking.has_roll_call) {
+        return false;
+    }
+    // A node that only listens sends no questions.
+    if (!e->join.has_joined) {
+        return false;
+    }
+    // Only a node that has promised no heartbeats (rule H5) asks.
+    return e->liveness.promised_ms == 0;
 }
 
 static int64_t roll_call_end_ns(const struct engine *e, const struct node *node)
@@ -192,8 +262,28 @@ static int64_t roll_call_end_ns(const struct engine *e, const struct node *node)
 
 // --- Messages ------------------------------------------------------------------------------------
 
+// Returns the known other node to which a received message puts a question, or NODE_UNKNOWN.
+static node_id asked_by(const struct engine *e, const struct message *m)
+{
+    // Only a lease message with the key `ask` is a question.
+    if (!message_is_lease_type(m->type) || name_is_none(m->lease.asked)) {
+        return NODE_UNKNOWN;
+    }
+    // This node's own question has counted when it was sent.
+    if (name_equal(m->node, e->config.name)) {
+        return NODE_UNKNOWN;
+    }
+    // A node does not count the questions to itself.
+    node_id asked = nodes_find(&e->nodes, m->lease.asked);
+    if (asked == SELF) {
+        return NODE_UNKNOWN;
+    }
+    return asked;
+}
+
 void silence_received(struct engine *e, const struct message *m)
 {
+    // An `init` is a roll call, and its sender gets a new trial.
     if (m->type == MESSAGE_INIT) {
         e->silence.called_ns = e->now_ns;
         node_id sender = nodes_find(&e->nodes, m->node);
@@ -201,17 +291,12 @@ void silence_received(struct engine *e, const struct message *m)
             nodes_get(&e->nodes, sender)->has_had_trial = false;
         }
     }
-    // The sender may be a member that has not responded.
+    // The sender of a `vers` may be a member that has not responded to a roll call.
     if (m->type == MESSAGE_VERS && completes_roll_calls(e)) {
         check_by(e, e->now_ns + e->params.gap_ns);
     }
-    // A node's own question has counted when it was sent.
-    if (!message_is_lease_type(m->type) || name_is_none(m->lease.asked) ||
-        name_equal(m->node, e->config.name)) {
-        return;
-    }
-    node_id asked = nodes_find(&e->nodes, m->lease.asked);
-    if (asked != NODE_UNKNOWN && asked != SELF) {
+    node_id asked = asked_by(e, m);
+    if (asked != NODE_UNKNOWN) {
         count_question(e, nodes_get(&e->nodes, asked), m->node);
     }
 }
@@ -219,8 +304,13 @@ void silence_received(struct engine *e, const struct message *m)
 void silence_complete(struct engine *e, struct message *m)
 {
     struct silence *silence = &e->silence;
+    // Any lease message responds to a roll call.
     silence->response_ns = NEVER;
-    if (silence->target == NODE_ABSENT || !name_is_none(m->lease.asked)) {
+    if (silence->target == NODE_ABSENT) {
+        return;
+    }
+    // A message has room for one question, so this node's waits for the next.
+    if (!name_is_none(m->lease.asked)) {
         return;
     }
     m->lease.asked = nodes_name(&e->nodes, silence->target);
@@ -234,10 +324,16 @@ int64_t silence_send_ns(const struct engine *e)
     if (!is_linked(e)) {
         return NEVER;
     }
+    // A question is sent as soon as its target is chosen.
     if (e->silence.target != NODE_ABSENT) {
         return e->now_ns;
     }
-    if (!e->join.has_joined || link_is_slow(e)) {
+    // A node that only listens sends nothing.
+    if (!e->join.has_joined) {
+        return NEVER;
+    }
+    // A slow link gets no further load.
+    if (link_is_slow(e)) {
         return NEVER;
     }
     int64_t at_ns = e->silence.response_ns, after_ns = ask_after_ns(e);
@@ -252,23 +348,54 @@ int64_t silence_send_ns(const struct engine *e)
 
 // --- Whom to ask, and when -----------------------------------------------------------------------
 
+// Whether the node's silence leads to questions.
 static bool is_watched(const struct node *node)
 {
+    // The questions confirm or refute a tentative leave.
     if (node->is_leave_tentative) {
         return true;
     }
-    if (!node->member || node->gone || node->is_away) {
+    // Any other node is asked only while it is a member.
+    if (!node->member || node->gone) {
         return false;
     }
-    return node->is_actord || node->present || node->rank > 0; // not a Python node
+    // A member that has announced its absence is expected to be silent.
+    if (node->is_away) {
+        return false;
+    }
+    // A Python node gets no questions, and each of these facts rules one out.
+    return node->is_actord || node->present || node->rank > 0;
 }
 
-// Whether a node that has not shown that it can respond gets no further question. One of release
-// 0.7.0 that is not ready would respond without a `vers`. Nodes of that release would then wait for
-// its turn, miss their own, and be dropped for that.
+// Whether a node on trial gets no further question.
 static bool is_exempt(const struct node *node)
 {
-    return node->inquiry.count >= TRIAL_QUESTIONS || !node->heard || node->ready == READY_NO;
+    // The trial is over.
+    if (node->inquiry.count >= TRIAL_QUESTIONS) {
+        return true;
+    }
+    // A node of release 0.7.0 that is not ready would respond without a `vers`. Nodes of that
+    // release would then wait for its turn, miss their own, and be dropped for that.
+    if (node->ready == READY_NO) {
+        return true;
+    }
+    // A node that has not been heard may not be ready either.
+    return !node->heard;
+}
+
+// Rule H6: some nodes are asked at once, whatever `ask-after` is.
+static bool is_asked_at_once(const struct node *node)
+{
+    // The node is a suspect of rule H4.
+    if (node->is_suspect) {
+        return true;
+    }
+    // The node is a leader whose lease has timed out.
+    if (node->is_leave_tentative) {
+        return true;
+    }
+    // The node has left several questions of others without a response.
+    return node->inquiry.count >= JOINING_QUESTIONS;
 }
 
 // Returns from when the node is to be asked, or NEVER.
@@ -279,34 +406,45 @@ static int64_t inquiry_begins_ns(const struct engine *e, const struct node *node
     if (is_on_trial && is_exempt(node)) {
         return NEVER;
     }
-    if (node->is_suspect || node->is_leave_tentative || node->inquiry.count >= JOINING_QUESTIONS) {
+    if (is_asked_at_once(node)) {
         return LONG_AGO_NS;
     }
     int64_t at_ns = NEVER;
-    // A node that only listens can ask only through the broker.
-    if (after_ns != NEVER && (liveness_may_respond(e) || has_record)) {
+    // A member is asked after `ask-after` of silence. A local node that only listens can ask only
+    // through the broker, and so only a member with a presence record.
+    bool can_ask = liveness_may_respond(e) || has_record;
+    if (after_ns != NEVER && can_ask) {
         at_ns = later(alive_ns(node), e->silence.since_ns) + after_ns;
     }
-    if (is_on_trial && !node->has_had_trial && completes_roll_calls(e)) {
+    // A member that has not responded to a roll call gets one trial when the responses are over.
+    bool awaits_trial = is_on_trial && !node->has_had_trial;
+    if (awaits_trial && completes_roll_calls(e)) {
         at_ns = earlier(at_ns, roll_call_end_ns(e, node));
     }
     return at_ns;
 }
 
-// Returns when the next question or the verdict is due.
+// Returns when the next question or the expiry is due.
 static int64_t plan_ns(const struct engine *e, const struct node *node)
 {
     const struct member_inquiry *inquiry = &node->inquiry;
+    // The first question follows a random delay, so that usually only one node asks.
     if (inquiry->count == 0) {
         return e->now_ns + random_delay_ns(e);
     }
+    // A member with a presence record has a round trip to respond, before rule H4 takes over.
     if (doubt_has_record(e, node)) {
         return inquiry->asked_ns + ROUND_TRIP_GAPS * e->params.gap_ns;
     }
-    if (inquiry->is_own || inquiry->count >= SILENCE_QUESTIONS) {
+    // The asker repeats its question each round.
+    if (inquiry->is_own) {
         return inquiry->asked_ns + round_ns(e, node);
     }
-    // Leave the questions to the asker, even if one of them is lost.
+    // The member expires a round after the last question.
+    if (inquiry->count >= SILENCE_QUESTIONS) {
+        return inquiry->asked_ns + round_ns(e, node);
+    }
+    // Any other node leaves the questions to the asker, even if one of them is lost.
     return inquiry->asked_ns + round_ns(e, node) * 9 / 4 + random_up_to_ns(e, round_ns(e, node));
 }
 
@@ -320,7 +458,8 @@ static int64_t search_ns(const struct engine *e, const struct node *node)
     return at_ns + 2 * e->params.gap_ns + random_up_to_ns(e, e->params.cycle_ns / 2);
 }
 
-// Returns when something is due for the node, or NEVER.
+// Returns when the next question to the node or its expiry is due, or NEVER. A time is planned
+// once, because it may be random.
 static int64_t review(const struct engine *e, struct node *node, int64_t after_ns)
 {
     if (is_sought(e, node)) {
@@ -349,40 +488,55 @@ static int64_t review(const struct engine *e, struct node *node, int64_t after_n
 static void choose_target(struct engine *e, node_id id)
 {
     node_id other = e->silence.target;
-    if (other == NODE_ABSENT ||
-        nodes_get(&e->nodes, id)->inquiry.due_ns < nodes_get(&e->nodes, other)->inquiry.due_ns) {
+    if (other == NODE_ABSENT) {
+        e->silence.target = id;
+        return;
+    }
+    if (nodes_get(&e->nodes, id)->inquiry.due_ns < nodes_get(&e->nodes, other)->inquiry.due_ns) {
         e->silence.target = id;
     }
 }
 
-// Returns false if the node has expired.
+static void expire(struct engine *e, node_id id, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    node->inquiry.due_ns = 0;
+    failure_detector_timed_out(e, id, fx);
+    // A tentative leave stays open during an announced absence, and the expiry must not repeat.
+    if (!is_sought(e, node)) {
+        end_inquiry(node);
+    }
+}
+
+// Takes the step that is due for a silent node. Returns false if the node has expired.
 static bool pursue(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
+    // A node that has left is only asked again.
     if (is_sought(e, node)) {
         choose_target(e, id);
         return true;
     }
-    // With a record, the questions of rule H4 decide, since every release counts and answers those.
-    // They come second, because a bridge that does not pass them would cost a living member.
+    // The questions of rule H4 decide about a member with a presence record, since every release
+    // counts and answers those. They come second, because a bridge that does not pass them would
+    // cost a living member.
     if (node->inquiry.count > 0 && doubt_has_record(e, node)) {
         doubt_raise(e, id);
         node->inquiry.due_ns = e->now_ns + ROUND_TRIP_GAPS * e->params.gap_ns;
         check_by(e, node->inquiry.due_ns);
-    } else if (node->inquiry.count >= SILENCE_QUESTIONS) {
-        node->inquiry.due_ns = 0;
-        failure_detector_timed_out(e, id, fx);
-        // A tentative leave stays open during an announced absence, and the verdict must not
-        // repeat.
-        if (!is_sought(e, node)) {
-            end_inquiry(node);
-        }
-        return false;
-    } else if (liveness_may_respond(e)) {
-        choose_target(e, id);
-    } else {
-        count_question(e, node, e->config.name); // a node that only listens waits as long
+        return true;
     }
+    // A member that has responded to none of the questions expires.
+    if (node->inquiry.count >= SILENCE_QUESTIONS) {
+        expire(e, id, fx);
+        return false;
+    }
+    // A local node that only listens sends no question, but lets the same time pass.
+    if (!liveness_may_respond(e)) {
+        count_question(e, node, e->config.name);
+        return true;
+    }
+    choose_target(e, id);
     return true;
 }
 
@@ -396,23 +550,40 @@ void silence_check(struct engine *e, struct effects *fx)
     e->silence.check_ns = after_ns != NEVER ? e->now_ns + after_ns : NEVER;
     for (uint32_t i = 0; i < e->nodes.count; i++) {
         node_id id = e->nodes.order[i];
-        int64_t due_ns = id != SELF ? review(e, nodes_get(&e->nodes, id), after_ns) : NEVER;
+        if (id == SELF) {
+            continue;
+        }
+        int64_t due_ns = review(e, nodes_get(&e->nodes, id), after_ns);
         if (e->now_ns < due_ns) {
             check_by(e, due_ns);
-        } else if (!pursue(e, id, fx)) {
-            check_by(e, e->now_ns); // a step has room for few events
+            continue;
+        }
+        // A step has room for few events, so the nodes after an expiry wait for the next step.
+        if (!pursue(e, id, fx)) {
+            check_by(e, e->now_ns);
             return;
         }
     }
 }
 
-// A question counts only once the transport has acknowledged it, so an outage of this node's own
-// connection drops no member.
 int64_t silence_due_ns(const struct engine *e)
 {
-    if (!is_linked(e) || e->silence.target != NODE_ABSENT || link_ack_is_outstanding(e)) {
+    if (!is_linked(e)) {
         return NEVER;
     }
-    int64_t at_ns = e->silence.suspicions != e->suspicions ? e->now_ns : e->silence.check_ns;
+    // The question to the chosen target is sent before another is chosen.
+    if (e->silence.target != NODE_ABSENT) {
+        return NEVER;
+    }
+    // A question counts only once the transport has acknowledged it, so an outage of this node's
+    // own connection drops no member.
+    if (link_ack_is_outstanding(e)) {
+        return NEVER;
+    }
+    int64_t at_ns = e->silence.check_ns;
+    // A new suspect is checked at once.
+    if (e->silence.suspicions != e->suspicions) {
+        at_ns = e->now_ns;
+    }
     return later(at_ns, e->suspend.quiet_until_ns);
 }
