@@ -6,7 +6,7 @@
 
 #include <sys/param.h>
 
-// The promise or sleep that would time the name after a crash.
+// Returns the report interval or sleep from which the name's timeout would follow after a crash.
 static uint32_t silence_s(const struct register_entry *entry)
 {
     const struct observation *observed = &entry->observed;
@@ -54,7 +54,8 @@ bool flush_is_due(const struct flush_mark *mark, const struct register_entry *en
     if (present.digest != mark->digest) {
         return true;
     }
-    // A name that has shown itself has earned another grace.
+    // A name that was heard again is entitled to another grace period, which a crash must not take
+    // away.
     if (mark->lacks_grace && !present.lacks_grace) {
         return true;
     }

@@ -6,24 +6,24 @@
 
 #include "register.h"
 
-// What is stored of a row. Zeros: nothing.
+// A summary of what is on disk of a row. Zeros mean that nothing is.
 struct flush_mark {
-    uint32_t digest;
-    uint32_t for_s;
-    bool lacks_grace;
+    uint32_t digest;  // a hash of the facts that must survive a crash
+    uint32_t for_s;   // the stored report interval or sleep
+    bool lacks_grace; // the stored name gets no further grace period
 };
 
 struct flush_mark flush_mark(const struct register_entry *entry);
 bool flush_is_due(const struct flush_mark *mark, const struct register_entry *entry);
 
-// A snapshot has taken the row, and may or may not reach the disk.
+// Notes that the row is in a snapshot, which may or may not reach the disk.
 void flush_note_snapshot(struct flush_mark *mark, const struct register_entry *entry);
 
 // A name may add FLUSH_BURST_LINES at once, and then one in FLUSH_LINE_S. An event takes up to
-// three, so a station under the default `leave-after` never reaches the limit.
+// three lines, so a station under the default `leave-after` never reaches the limit.
 enum { FLUSH_BURST_LINES = 1000, FLUSH_LINE_S = 5 };
 
-// Zero-initialize.
+// One name's budget of journal lines. Initialize with zeros.
 struct flush_budget {
     uint32_t full_s; // when the whole burst is available again
 };

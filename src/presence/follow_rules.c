@@ -7,11 +7,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define POLL_NS (100 * NS_PER_MS)   // while the status is about to change
+#define POLL_NS (100 * NS_PER_MS)   // the timer while the status is about to change
 #define QUIET_NS (500 * NS_PER_MS)  // after this pause, the retained messages have ended
-#define HANDOVER_NS (10 * NS_PER_S) // in which a successor writes the summary; below OVERDUE_NS
+#define HANDOVER_NS (10 * NS_PER_S) // a successor writes the summary this soon; below OVERDUE_NS
 #define OVERDUE_NS (15 * NS_PER_S)  // a summary or a state that takes longer is missing
-#define HOLD_NS (180 * NS_PER_S)    // in which agents reconnect and correct a topic
+#define HOLD_NS (180 * NS_PER_S)    // agents reconnect and correct a topic this soon
 #define REREAD_MAX_NS (900 * NS_PER_S)
 
 // --- The table -----------------------------------------------------------------------------------
@@ -70,7 +70,7 @@ static void forget(struct follower *f, struct followed_name *entry, struct regis
     f->first_unused = number;
 }
 
-// Agents write a state again without a change, and each with its own `since`.
+// Passes on only a different state, because agents repeat a state, each with its own `since`.
 static void report(struct follower *f, struct followed_name *entry)
 {
     entry->reported_ms = entry->topic.since_ms;
@@ -89,7 +89,8 @@ static bool is_outdated(const struct followed_name *entry, const struct follower
     return in->state.since_ms < entry->reported_ms;
 }
 
-// Agents that stop together each leave the summary to the other, so none clears it.
+// Agents that stop together each leave the summary to the other, so none clears it. The summary
+// therefore ends soon after its writer is offline.
 static void limit_orphaned_summary(struct follower *f, int64_t now_ns)
 {
     const uint32_t number = *link_of(f, f->session.summary.writer);
@@ -172,7 +173,8 @@ static void end_session(struct follower *f)
 
 // --- The summary ---------------------------------------------------------------------------------
 
-// More topics are no fault: an agent that has lost its register leaves some behind.
+// Whether fewer states have arrived than the summary counts. More are no fault, because an agent
+// that has lost its register leaves some topics behind.
 static bool lacks_states(const struct follower_session *s)
 {
     return s->joined < s->summary.joined || s->offline < s->summary.offline;

@@ -8,7 +8,7 @@
 
 enum { FOLLOWER_BUCKETS = 16384, FOLLOWER_REASON_BYTES = 16 };
 
-// What a state topic says. An empty one has NAME_FORGOTTEN.
+// What a state topic says. An empty topic has NAME_FORGOTTEN.
 struct followed_state {
     int64_t since_ms;
     char reason[FOLLOWER_REASON_BYTES]; // text, because a later agent may have more reasons
@@ -18,18 +18,19 @@ struct followed_state {
 
 struct followed_name {
     struct followed_state topic;
-    int64_t reported_ms;      // `since_ms` of the last state that was accepted
-    enum name_state reported; // to the application
-    uint32_t next;            // the next entry of the bucket or of the unused ones, from 1
-    bool is_read;             // on this connection
-    bool is_held;             // `topic` is older than what was reported
+    int64_t reported_ms;      // the `since_ms` of the last state that was accepted
+    enum name_state reported; // the last state that the application was given
+    uint32_t next; // the number, from 1, of the next entry in the bucket or in the unused list
+    bool is_read;  // the state topic has arrived on this connection
+    bool is_held;  // `topic` is older than `reported`, and so is held back
     char name[REGISTER_NAME_BYTES];
 };
 
+// What the summary topic says.
 struct followed_summary {
-    uint32_t joined, offline; // sleepers count as joined
+    uint32_t joined, offline; // sleeping names count as joined
     int64_t until_ms;
-    int64_t for_ms; // 0: the topic is empty
+    int64_t for_ms; // how long a live summary is valid; 0: the topic is empty
     bool has_stations;
     char writer[REGISTER_NAME_BYTES];
 };
@@ -37,7 +38,7 @@ struct followed_summary {
 enum follower_status {
     FOLLOWER_PARTIAL,
     FOLLOWER_COMPLETE,
-    FOLLOWER_UNVOUCHED,
+    FOLLOWER_UNVOUCHED, // no valid summary shows that an agent updates the states
     FOLLOWER_DISCONNECTED
 };
 
@@ -45,8 +46,8 @@ enum follower_problem {
     FOLLOWER_FINE,
     FOLLOWER_NO_SUMMARY,
     FOLLOWER_EXPIRED,     // the summary was cleared, or not renewed
-    FOLLOWER_NO_STATIONS, // its agent keeps no stations, but there are some
-    FOLLOWER_NO_RETAINED, // the summary was retained, but no state
+    FOLLOWER_NO_STATIONS, // there are stations, but the summary's writer is no station agent
+    FOLLOWER_NO_RETAINED, // a retained summary has arrived, but no retained state
     FOLLOWER_LACKS_STATES
 };
 
@@ -61,11 +62,11 @@ struct follower_ops {
 // What has arrived on one connection.
 struct follower_session {
     struct followed_summary summary;
-    int64_t up_ns;          // 0: the subscriptions are not answered yet
-    int64_t valid_until_ns; // the end of the summary's validity; 0: none has arrived
+    int64_t up_ns;          // when the broker acknowledged the subscriptions; 0: it has not
+    int64_t valid_until_ns; // the end of the summary's validity; 0: no summary has arrived
     int64_t retained_ns;    // when the last retained state has arrived; 0: none has
     int64_t counted_ns;     // when `joined` or `offline` last changed
-    int64_t lacking_ns;     // since when the summary counts more; 0: it does not
+    int64_t lacking_ns;     // since when the summary counts more names; 0: it does not
     uint32_t joined, offline;
     bool has_retained_summary;
     bool has_overrun, is_complete;
@@ -79,9 +80,9 @@ struct follower {
     uint64_t seed;
     struct followed_name *names;
     uint32_t capacity, used, first_unused;
-    uint32_t stations, held;
-    int64_t release_ns;      // of the held states
-    int64_t latest_until_ms; // of the last summary that was accepted
+    uint32_t stations, held; // the numbers of stations and of held states
+    int64_t release_ns;      // when the held states are passed on
+    int64_t latest_until_ms; // the `until_ms` of the last summary that was accepted
     int64_t reread_ns;       // the topics are not read again before this time
     int64_t reread_pause_ns;
     enum follower_status status;
@@ -92,7 +93,7 @@ struct follower {
 
 enum follower_input_type {
     FOLLOWER_INPUT_TIMER,
-    FOLLOWER_INPUT_UP, // the subscriptions are answered; messages may precede it
+    FOLLOWER_INPUT_UP, // the subscriptions are acknowledged; messages may precede this
     FOLLOWER_INPUT_DOWN,
     FOLLOWER_INPUT_OVERRUN, // messages were dropped
     FOLLOWER_INPUT_STATE,   // fields: name, state, is_retained

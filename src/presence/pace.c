@@ -6,14 +6,15 @@
 #include <sys/param.h>
 
 enum {
-    FAILURE_STEPS = 2,       // half the size, and twice the pause
+    FAILURE_STEPS = 2,       // a failure halves the size, and doubles the pause
     SLOWNESS_AFTER_LOSS = 6, // 75 messages a second, below the usual quota of managed brokers
     SLOWNESS_RECOVERING = 8, // a slower pace only polls a broker that refuses everything
-    SLOWNESS_HELD = 12,      // about one message a second
+    SLOWNESS_HELD = 12,      // about one message a second, while the rate may not rise
     SLOWNESS_MAX = 16,
     PAUSE_MAX_MS = 5000,
-    HOLD_MS = 1000,
-    HOLD_AFTER_LOSS_S = 20, // doubles with each loss
+    HOLD_MS = 1000, // the rate rises by at most one step in this time
+    // The rate stays this long after a loss, and twice as long after each further one.
+    HOLD_AFTER_LOSS_S = 20,
     LOSSES_MAX = 6,
 };
 

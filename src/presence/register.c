@@ -10,8 +10,8 @@
 
 enum { BLOCK_ENTRIES = 256 };
 
-// `oldest` caches an entry's number, from 1, or one of these. A flood of new names would otherwise
-// cost a search of the whole register for each.
+// For each block, `oldest` caches the number, from 1, of the entry to drop first, or one of these
+// two values. A flood of new names would otherwise cost a search of the whole register for each.
 #define OLDEST_UNKNOWN 0
 #define OLDEST_NONE UINT32_MAX
 
@@ -78,7 +78,7 @@ static uint32_t position_of(const struct name_register *names, const struct regi
     return (uint32_t)(entry - names->entries);
 }
 
-// A NULL `name` matches any.
+// A NULL `name` matches any entry with the key.
 static struct register_entry *find(const struct name_register *names, uint64_t key,
                                    const char *name)
 {
@@ -210,7 +210,7 @@ static struct register_entry *oldest_in_block(const struct name_register *names,
     return oldest;
 }
 
-// Drops a name with its state topic. Returns false if none may go.
+// Drops a name with its state topic. Returns false if no name may be dropped.
 static bool make_room(struct name_register *names)
 {
     struct register_entry *oldest = NULL;
@@ -221,7 +221,8 @@ static bool make_room(struct name_register *names)
         }
     }
     if (oldest == NULL) {
-        // A name may become free to go without a change of its row, so each refusal checks a block.
+        // A name may become droppable without a change of its row, so each refusal clears the cache
+        // of one block.
         names->oldest[names->refusals++ % (names->used / BLOCK_ENTRIES + 1)] = OLDEST_UNKNOWN;
         return false;
     }
@@ -315,7 +316,7 @@ struct register_entry *register_restore(struct name_register *names, const char 
 
 void register_grant_grace(struct observation *observed, int64_t full_ns, int64_t outage_ns)
 {
-    // The limit lets an agent with an unsteady connection still report the dead.
+    // The limit on grace periods lets an agent with an unstable connection still report dead names.
     bool has_grace = observed->missed_timeouts < REGISTER_MISSED_TIMEOUTS_MAX;
     if (observed->deadline_ns == REGISTER_NEVER) {
         observed->deadline_ns = full_ns;
@@ -337,7 +338,7 @@ bool observation_has_due_time(const struct observation *observed)
     return observed->missed_timeouts == 0 && observed->reason == NAME_EXPIRED;
 }
 
-// --- Debts ---------------------------------------------------------------------------------------
+// --- Pending work --------------------------------------------------------------------------------
 
 bool register_is_pending(const struct name_register *names, const struct register_entry *entry,
                          enum pending_work work)
@@ -371,7 +372,7 @@ struct register_entry *register_next_pending(struct name_register *names, enum p
     return &names->entries[at];
 }
 
-// --- Words ---------------------------------------------------------------------------------------
+// --- Text ----------------------------------------------------------------------------------------
 
 static const char *const state_texts[NAME_STATES] = {"unknown", "online", "asleep", "offline",
                                                      "forgotten"};

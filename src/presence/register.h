@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
-// The register of a group: for each name, what this agent observes and what the topic is known to
-// say. An event is a difference between the two. This file has the table and the timeouts that
-// members (member_register.h) and stations (station_register.h) share. Nothing in this folder reads
-// a clock or allocates memory.
+// The register of a group: for each name, what this agent observes and what the event topic is
+// known to say. An event is a difference between the two. This file has the table and the timeouts
+// that members (member_register.h) and stations (station_register.h) share. The terms and the rules
+// R, T and MU are those of doc/protocol/presence.md. Nothing in this folder reads a clock or
+// allocates memory.
 #ifndef PRESENCE_REGISTER_H
 #define PRESENCE_REGISTER_H
 
@@ -13,16 +14,16 @@
 #include <stdint.h>
 
 #define REGISTER_NEVER INT64_MAX
-#define REGISTER_SERIAL_MAX (INT64_C(1) << 53)        // JSON readers keep it exactly
+#define REGISTER_SERIAL_MAX (INT64_C(1) << 53)        // the largest integer that JSON keeps exactly
 #define REGISTER_TIME_MAX_MS INT64_C(253402300799999) // the end of the year 9999
 
 enum {
     REGISTER_NAME_BYTES = 65,
     REGISTER_KEY_FLAGS = 15, // the bits of a key that are zero, and free for flags
-    REGISTER_STALL_GAPS = 4, // an agent that has not run or heard for this long was interrupted
-    REGISTER_MISSED_TIMEOUTS_MAX = 2,
-    REGISTER_STEP_MS = 10000, // a larger jump of the wall clock is a step
-    REGISTER_SLACK_PARTS = 8, // a grace covers a sleep that is longer than the last by this part
+    REGISTER_STALL_GAPS = 4, // an agent that has not run or heard for so many gaps has stalled
+    REGISTER_MISSED_TIMEOUTS_MAX = 2, // the most grace periods that a name gets without being heard
+    REGISTER_STEP_MS = 10000,         // a larger jump of the wall clock is a step
+    REGISTER_SLACK_PARTS = 8, // a grace period covers a sleep that is 1/8 longer than the last
 };
 
 // A moment on the monotonic clock, which times everything, and on the wall clock.
@@ -33,6 +34,7 @@ struct register_time {
 enum name_state { NAME_UNKNOWN, NAME_ONLINE, NAME_ASLEEP, NAME_OFFLINE, NAME_FORGOTTEN };
 enum { NAME_STATES = NAME_FORGOTTEN + 1 };
 
+// The `reason` of a join (the first two) or of a leave, as in doc/events.md.
 enum name_reason {
     NAME_NEW,
     NAME_RETURNED,
@@ -44,18 +46,21 @@ enum name_reason {
 };
 enum { NAME_REASONS = NAME_UNHEALTHY + 1 };
 
+// Why a station was absent, as far as its first report afterwards shows.
 enum absence_cause { ABSENCE_UNKNOWN, ABSENCE_REBOOTED, ABSENCE_RESTARTED, ABSENCE_NETWORK };
 
-// The time from a leave to the next join; see row_absences.h. A number that is 0 is unknown.
+// An absence: the time from a leave to the next join; see row_absences.h. A station's absence
+// also has an earlier beginning: its will or last report. A number that is 0 is unknown.
 struct absence {
-    int64_t left_ms, joined_ms; // by the clocks of their makers. `left_ms` identifies the absence
-    int64_t missing_ms;         // from the leave to the join
-    uint32_t lead_ms;           // from the beginning to the leave
-    uint32_t absent_s;          // from the beginning to the return
+    // The leave and the join, each by its author's wall clock. `left_ms` identifies the absence.
+    int64_t left_ms, joined_ms;
+    int64_t missing_ms; // the time from the leave to the join
+    uint32_t lead_ms;   // the time from the beginning to the leave
+    uint32_t absent_s;  // the time from the beginning to the station's first report
     enum name_reason reason;
     enum absence_cause cause;
-    bool is_open;        // it lasts
-    bool follows_report; // no report can have been missed between the row's `seen_ms` and it
+    bool is_open;        // the absence has not ended
+    bool follows_report; // no report can have been missed between `seen_ms` and the beginning
 };
 enum { ROW_ABSENCES = 2 };
 
@@ -64,19 +69,20 @@ struct station_ages {
     uint32_t uptime_s, running_s;
 };
 
-// A member's event that an agent has announced, and that the broker has not acknowledged.
+// An event claim (rule T7): a member's event that an agent has reserved for publishing, and that
+// the broker has not acknowledged.
 struct event_claim {
-    uint64_t id; // 0: there is none
+    uint64_t id; // the identifier of the event; 0: there is no claim
     int64_t made_ms;
-    int64_t sent_ms; // 0: it was not published
+    int64_t sent_ms; // when the event was published; 0: it was not
     bool is_join;
 };
 
-// How the event topic ends for a member.
+// The end of the event topic for one member: its last acknowledged event, and any event claim.
 struct topic_end {
-    int64_t made_ms;  // when its last acknowledged event was claimed; 0: none is known
+    int64_t made_ms;  // when the last acknowledged event was claimed; 0: none is known
     int64_t acked_ms; // the broker had all known events by this time
-    uint32_t count;   // of the member's events
+    uint32_t count;   // the number of the member's events
     bool is_join;
     bool is_doubted; // an opposite event may have followed
     struct event_claim claim;
@@ -84,66 +90,70 @@ struct topic_end {
 
 // What an agent does, and which retained topics it can write.
 enum agent_trait {
-    TRAIT_ROWS = 1 << 0,    // it exchanges the rows of members
-    TRAIT_TOPIC = 1 << 1,   // it publishes their events
-    TRAIT_FAILING = 1 << 2, // it cannot do so at present
+    TRAIT_ROWS = 1 << 0,    // the agent exchanges the rows of members
+    TRAIT_TOPIC = 1 << 1,   // the agent publishes the events of members
+    TRAIT_FAILING = 1 << 2, // the agent cannot publish those events at present
     // Bit 3 is taken: release 0.8.0 stores it for a publisher of 0.7.0 (see register_text.c).
-    TRAIT_STATIONS = 1 << 4,
-    TRAIT_PUBLISHES_STATIONS = 1 << 5,
-    TRAIT_LIST = 1 << 6,
-    TRAIT_ROSTER = 1 << 7,
-    TRAIT_STATES = 1 << 8,
-    TRAIT_SUMMARY = 1 << 9,
-    TRAIT_SENSORS = 1 << 10,
+    TRAIT_STATIONS = 1 << 4,           // the agent is a station agent
+    TRAIT_PUBLISHES_STATIONS = 1 << 5, // the agent is the stations' publisher
+    TRAIT_LIST = 1 << 6,               // the agent can write the topic `members`
+    TRAIT_ROSTER = 1 << 7,             // the agent can write the topic `roster`
+    TRAIT_STATES = 1 << 8,             // the agent can write the state topics
+    TRAIT_SUMMARY = 1 << 9,            // the agent can write the summary
+    TRAIT_SENSORS = 1 << 10,           // the agent can write Home Assistant's sensors
 };
 
 // What the agents agree on about a name. Rows are stored, and pass between agents.
 struct register_row {
-    int64_t serial;         // grows with each change
-    int64_t expired_serial; // of the row that a member's leave or an unheard expiry has ended; or 0
-    int64_t event_ms;       // the time of a station's last event
-    int64_t since_ms, seen_ms;
-    uint32_t event_nonce; // random for each event of a station, as a part of its identifier
-    uint32_t for_s;       // the time from `seen_ms` to the next report or the return; 0: no limit
+    int64_t serial; // the row's version, which grows with each change
+    // The serial before this leave, for a member or a station that expired unheard; otherwise 0.
+    int64_t expired_serial;
+    int64_t event_ms;          // the time of a station's last event
+    int64_t since_ms, seen_ms; // when the state began, and when the name was last heard
+    uint32_t event_nonce;      // a random part of the identifier of a station's last event
+    uint32_t for_s; // the time from `seen_ms` to the next report or the return; 0: no limit
     enum name_state state;
     enum name_reason reason;
     struct absence absences[ROW_ABSENCES]; // the newest first
-    uint32_t absent_s;        // for a station's last event, if that has ended an absence
-    enum absence_cause cause; // likewise
-    struct topic_end topic;   // of a member
-    uint16_t traits;          // of an agent; see enum agent_trait
-    bool is_doubted;          // the topic may say something else of a station
-    bool is_event_pending;    // a station's join or leave, which the broker has yet to acknowledge
-    bool is_actord; // a member that announces itself as an agent, whether or not it publishes
-    bool is_silent; // this agent has seen the member fail, and nobody has dismissed that
+    uint32_t absent_s;        // the `absent` of a station's last event, if that is a join
+    enum absence_cause cause; // the `cause` of that join
+    struct topic_end topic;   // only a member's row uses this
+    uint16_t traits;          // an agent's bits of enum agent_trait
+    bool is_doubted;          // a station's row is in doubt: the event topic may contradict it
+    bool is_event_pending;    // the broker has yet to acknowledge a station's join or leave
+    bool is_actord; // the member announces itself as an agent, whether or not it publishes
+    bool is_silent; // this agent has seen the member fail (`member-silent`)
 };
 
 // What this agent observes of a name.
 struct observation {
-    int64_t deadline_ns; // when a name that is online or asleep leaves
-    int64_t seen_ms;
-    uint32_t session, for_s;
-    uint32_t slept_s; // the length of a station's last sleep
+    int64_t deadline_ns;     // when a name that is online or asleep leaves
+    int64_t seen_ms;         // when the name was last heard; 0: unknown
+    uint32_t session, for_s; // the session and the report interval or sleep of the last report
+    uint32_t slept_s;        // the length of a station's last sleep
     enum name_state state;
-    enum name_reason reason;        // of the last change, or of the leave at `deadline_ns`
-    enum name_state reported_state; // what a station has last said of itself; unknown: as `state`
-    int64_t began_ns;         // a station's will, or else its last report; 0: unknown (rule R17)
-    int64_t returned_ns;      // its first report for the join that is not in the row yet; 0: none
-    struct station_ages ages; // in that report
-    uint16_t source; // the subscription whose messages keep its timeout from ending; 0: unknown
-    uint8_t missed_timeouts; // full timeouts since the name last showed itself
-    bool follows_report;     // no interruption lies between its last report and its will
-    bool is_present;         // a member of the engine, or a station heard since the interruption
+    enum name_reason reason; // the reason of the last change, or of the leave at `deadline_ns`
+    enum name_state reported_state; // the state a station last reported (R5); unknown: as `state`
+    // The time of a station's will, or else of its last report; 0: unknown (rule R17).
+    int64_t began_ns;
+    // The time of the first report after an absence that the row still has; 0: none.
+    int64_t returned_ns;
+    struct station_ages ages; // the ages in the report at `returned_ns`
+    uint16_t source;          // the subscription that brings the station's reports; 0: unknown
+    uint8_t missed_timeouts;  // the grace periods granted since the name was last heard
+    bool follows_report;      // no interruption lies between the station's last report and its will
+    // The engine has the member, or the station was heard since the last interruption.
+    bool is_present;
 };
 
-// What an agent has yet to do about a name.
+// Pending work: what an agent has yet to do about a name.
 enum pending_work {
     PENDING_STATE,        // write the state topic, since the row has changed
-    PENDING_STATE_REPEAT, // write it, since the broker may lack it
+    PENDING_STATE_REPEAT, // write the state topic again, since the broker may lack it
     PENDING_REVIEW,       // compare a station's row with the observation
-    PENDING_ROW,          // send its changed row to the other agents
-    PENDING_SHARE,        // send its row to an agent that catches up
-    PENDING_EVENT,        // publish its event; follows `is_event_pending` of the row
+    PENDING_ROW,          // send the changed row to the other agents
+    PENDING_SHARE,        // send the row to an agent that catches up
+    PENDING_EVENT,        // publish a station's event; mirrors `is_event_pending` of the row
 };
 enum { PENDING_KINDS = PENDING_EVENT + 1 };
 
@@ -158,7 +168,7 @@ struct member_fields {
     int64_t heard_ns; // when the member was last heard, or the last interruption has ended
     int64_t left_ns;  // when the engine last lost this member without a `left`; only for agents
     // Rule T8: no event after the row's last one can be on the topic. member_events.c and
-    // member_rows.c set it again when the row gets another event.
+    // member_rows.c update the flag when the row gets another event.
     bool is_confirmed;
     bool has_stored_events; // this agent's files have each event that it has published for the name
     bool has_emitted_join;  // the last event that this agent has emitted for the name was a join
@@ -250,38 +260,41 @@ struct register_ops {
     // Publishes the state topic, or clears it if the row is forgotten. Returns false to be asked
     // again later.
     bool (*write_state)(void *context, const struct register_entry *entry);
-    // The entry is about to be removed.
+    // Reports that the entry is about to be removed.
     void (*drop)(void *context, struct register_entry *entry);
 };
 
 struct name_register {
     const struct register_ops *ops;
     void *context;
-    bool (*is_kept)(void *context, const char *name); // however long it is offline; may be NULL
-    struct register_entry *entries;                   // `used` of them, some with the key 0
-    uint64_t *versions; // for each block of entries, the highest `version`
+    // Whether a name stays however long it is offline; may be NULL.
+    bool (*is_kept)(void *context, const char *name);
+    struct register_entry *entries; // the first `used` entries exist; some have the key 0
+    uint64_t *versions;             // for each block of entries, the highest `version`
     uint32_t *buckets;
     uint32_t *oldest; // for each block of entries, the one to drop first; see register.c
     uint32_t capacity, used, first_unused;
-    uint32_t refusals;            // of new names, for lack of room
-    uint32_t counts[NAME_STATES]; // of the rows
-    uint8_t *pending_bits;        // for each entry, a bit for each debt
+    uint32_t refusals;            // the number of new names that found no room
+    uint32_t counts[NAME_STATES]; // the number of rows in each state
+    uint8_t *pending_bits;        // for each entry, a bit for each kind of pending work
+    // For each kind of work, the number of entries that have it, and where the next search starts.
     uint32_t pending[PENDING_KINDS], cursors[PENDING_KINDS];
     int64_t heard_ns; // this agent has received everything up to this time
     struct {
         struct pace pace;
-        const struct register_entry *refused; // a topic that is owed since its refusal, or NULL
+        // An entry whose state topic is pending since a refusal, or NULL.
+        const struct register_entry *refused;
         int64_t refused_ns;
     } states; // for state_topics.c
     struct {
-        uint32_t count; // the caller resets it
+        uint32_t count; // the caller resets this count
         char last[REGISTER_NAME_BYTES];
     } dropped; // missing names that were dropped, for the log
     uint64_t seed;
-    uint64_t version;      // grows with each change that must be stored
-    int64_t first_serial;  // a new name's serial exceeds this, and so those of dropped rows
-    bool are_events_stuck; // so nothing waits for their acknowledgement
-    bool is_writer;        // this agent keeps the state topics
+    uint64_t version;      // a counter of the changes that must be stored
+    int64_t first_serial;  // a new name's serial exceeds this, and thus every dropped row's
+    bool are_events_stuck; // the broker takes no events, so nothing waits for their acknowledgement
+    bool is_writer;        // this agent writes the state topics
 };
 
 // `memory` has register_size() zeroed bytes, which are touched only as names are added. A random
@@ -325,8 +338,8 @@ void register_touch(struct name_register *names, struct register_entry *entry);
 uint32_t register_skip_unchanged(const struct name_register *names, uint32_t position,
                                  uint64_t version);
 
-// Adds a stored row, unless the register has a later one. The name is presumed to be as the row
-// says. Returns the entry if the row was taken; shared_timeout.h completes it.
+// Adds a stored row, unless the register has a later one. The observation starts as a copy of the
+// row. Returns the entry if the row was taken; shared_timeout.h completes it.
 struct register_entry *register_restore(struct name_register *names, const char *name,
                                         const struct register_row *row, struct register_time now);
 
@@ -335,14 +348,15 @@ bool register_is_outdated(const struct name_register *names, const struct regist
                           int64_t now_ns, int64_t forget_ns);
 void register_note_dropped(struct name_register *names, const struct register_entry *entry);
 
-// Gives a name a full timeout, which ends at `full_ns`, after this agent could not hear for
-// `outage_ns`. A name that has had two without showing itself only gets the outage back.
+// Rule R1: gives a name a grace period that ends at `full_ns`, after this agent could not hear for
+// `outage_ns`. A name that has had two without being heard only gets the length of the outage back.
 void register_grant_grace(struct observation *observed, int64_t full_ns, int64_t outage_ns);
 
-// Whether a sleeper's deadline still follows from its own announcement.
+// Whether a sleeping name's deadline is still the time of return that it has announced.
 bool observation_has_due_time(const struct observation *observed);
 
-// A name without a row can owe only PENDING_REVIEW.
+// These mark, clear and test an entry's pending work. A name without a row can only have
+// PENDING_REVIEW.
 void register_mark_pending(struct name_register *names, const struct register_entry *entry,
                            enum pending_work work);
 void register_clear_pending(struct name_register *names, const struct register_entry *entry,
@@ -350,7 +364,7 @@ void register_clear_pending(struct name_register *names, const struct register_e
 bool register_is_pending(const struct name_register *names, const struct register_entry *entry,
                          enum pending_work work);
 
-// Returns the entries with the debt in turn. There must be one.
+// Returns the entries with that pending work in turn. At least one must have it.
 struct register_entry *register_next_pending(struct name_register *names, enum pending_work work);
 
 // Rule R13: an event that may be missing comes before the name's state topic and its next change.
@@ -371,7 +385,8 @@ static inline bool name_is_joined(enum name_state state)
     return state == NAME_ONLINE || state == NAME_ASLEEP;
 }
 
-// The words of events, topics and files. The parsers return -1 for another word.
+// These convert states and reasons to and from the text of events, topics and files. The parsers
+// return -1 for any other text.
 const char *name_state_text(enum name_state state);
 const char *name_reason_text(enum name_reason reason);
 int name_state_parse(const char *text);

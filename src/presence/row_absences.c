@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-// --- Making the record ---------------------------------------------------------------------------
+// --- Beginning and ending an absence -------------------------------------------------------------
 
 static void push(struct register_row *row, enum name_reason reason, int64_t left_ms)
 {
@@ -26,7 +26,7 @@ void absence_begin(struct register_entry *entry, enum name_reason reason, struct
     }
 }
 
-// Rule R18. Returns 0 if the time since the leave is unknown.
+// Rule R18: returns the time from the leave to `at`, or 0 if it is unknown.
 static int64_t measure_ms(const struct register_entry *entry, struct register_time at)
 {
     const int64_t monotonic_ms = (at.ns - entry->absence_learned.ns) / NS_PER_MS;
@@ -57,7 +57,7 @@ void absence_end(struct register_entry *entry, struct register_time at)
 
 // --- Merging (rule R19) --------------------------------------------------------------------------
 
-// Both are copies of one absence.
+// Whether `copy` has facts that `than` lacks. Both describe the same absence.
 static bool knows_more(const struct absence *copy, const struct absence *than)
 {
     if (than->is_open) {
@@ -75,7 +75,8 @@ bool absences_end_alike(const struct register_row *old, const struct register_ro
     if (!a[0].is_open || !b[0].is_open || a[1].left_ms != b[1].left_ms) {
         return false;
     }
-    // The maker of `row` has not seen the name since the other leave.
+    // Two leaves begin one absence if the author of `row` has not heard the name since the other
+    // leave.
     return row->seen_ms <= a[0].left_ms;
 }
 
@@ -88,11 +89,11 @@ static bool lacks_last_absence(const struct register_row *row, const struct regi
     if (own[0].left_ms == 0 || own[0].left_ms == other[1].left_ms) {
         return true;
     }
-    // Of two records of one absence, the earlier one counts.
+    // Of two versions of one absence, the one with the earlier leave counts.
     return other[0].left_ms < own[0].left_ms && absences_end_alike(loser, row);
 }
 
-// The row has a join whose maker has not ended the open absence.
+// Ends the open absence of a row whose join was made by an agent that did not know the absence.
 static void follow_join(struct register_row *row, bool is_next)
 {
     struct absence *absence = &row->absences[0];
@@ -133,7 +134,7 @@ void absences_merge(struct register_row *row, const struct register_row *loser, 
     if (row->state != NAME_OFFLINE || last->left_ms == row->since_ms) {
         return;
     }
-    // The name has been seen since the absence that only the loser had.
+    // A name that was heard after the absence from `loser` has begun another one.
     const bool is_later = is_adopted && row->seen_ms > last->left_ms;
     if (!last->is_open || is_later) {
         push(row, row->reason, row->since_ms);

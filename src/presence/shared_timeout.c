@@ -5,7 +5,7 @@
 
 #include <sys/param.h>
 
-enum { STALE_INTERVALS = 4 }; // longer than a full timeout
+enum { STALE_INTERVALS = 4 }; // so many report intervals are longer than a grace period
 
 static int64_t span_ms(int64_t span_ns)
 {
@@ -20,7 +20,7 @@ struct shared_timeout shared_timeout_of(const struct name_register *names,
         return (struct shared_timeout){.age_ms = span_ms(now.ns - entry->ended_ns)};
     }
     struct shared_timeout timeout = {.observed = entry->observed};
-    // A leave that is not on the topic yet counts as pending.
+    // A leave that is not on the event topic yet becomes a pending leave that is due at once.
     if (!name_is_joined(timeout.observed.state)) {
         timeout.observed.state = entry->row.state;
         timeout.observed.deadline_ns = names->heard_ns;
@@ -54,7 +54,8 @@ static bool has_observation(const struct register_entry *entry,
     return name_is_joined(entry->row.state) && name_is_joined(timeout->observed.state);
 }
 
-// A name that is online shows itself without a change that would be stored.
+// The stored `seen` and session may be outdated, because the reports of an online name are not
+// stored.
 static void forget_last_seen(struct observation *observed)
 {
     if (observed->state == NAME_ONLINE) {
@@ -77,7 +78,7 @@ void shared_timeout_restore_member(struct register_entry *entry,
 }
 
 // Lets the timeout run through the time in which the agent was down. Returns false if it has ended
-// meanwhile, or the clock has gone back. A wrong clock thus causes a grace, and no leave.
+// meanwhile, or the clock has gone back. A wrong clock thus causes a grace period, and no leave.
 static bool keep_due_time(struct observation *observed, const struct shared_timeout *timeout,
                           struct register_time now)
 {
@@ -99,7 +100,8 @@ static void restore_after_crash(struct observation *observed, const struct share
         observed->reported_state = NAME_UNKNOWN;
         observed->missed_timeouts = 0;
     }
-    // Only a name without a further grace would have been stored at its next report.
+    // A name that has a grace period left may have reported without being stored, so its timeout
+    // starts again. Only a name without one is stored at its next report.
     if (observed->missed_timeouts < REGISTER_MISSED_TIMEOUTS_MAX) {
         observed->deadline_ns = REGISTER_NEVER;
     } else {
@@ -125,7 +127,7 @@ void shared_timeout_restore_station(struct register_entry *entry,
     } else if (observed->began_ns != 0) {
         observed->began_ns -= down_ms * NS_PER_MS;
     }
-    // After a long absence, or from a backup, the name's earlier silence says nothing.
+    // After a long stop of the agent, or in a backup, the name's earlier silence says nothing.
     if (down_ms > STALE_INTERVALS * MS_PER_S * MAX(observed->for_s, observed->slept_s)) {
         observed->missed_timeouts =
             MIN(observed->missed_timeouts, REGISTER_MISSED_TIMEOUTS_MAX - 1);
@@ -133,6 +135,6 @@ void shared_timeout_restore_station(struct register_entry *entry,
     if (!was_orderly) {
         restore_after_crash(observed, timeout, now);
     } else if (observation_has_due_time(observed) && !keep_due_time(observed, timeout, now)) {
-        observed->deadline_ns = REGISTER_NEVER; // until the grace at the first connection
+        observed->deadline_ns = REGISTER_NEVER; // the first connection sets a grace period
     }
 }

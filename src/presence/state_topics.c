@@ -8,7 +8,7 @@
 enum {
     RETURN_MAX_S = 30,
     BATCH_MAX = 100,
-    REPEATS_MAX = 20, // of a batch: the pace at which topics that the broker may have lost return
+    REPEATS_MAX = 20, // the most repeats in a batch, which paces the return of lost topics
     CLEARED_DAYS = 7, // for this long, a broker's old database may bring a cleared topic back
 };
 
@@ -43,7 +43,7 @@ static bool may_be_outdated(const struct register_entry *member)
     return is_presumed || member->observed.state == NAME_OFFLINE;
 }
 
-// Rule R13: a state follows its event, which makes it owed again.
+// Rule R13: a state topic follows its event, whose acknowledgement marks it as pending again.
 static bool awaits_event(const struct register_entry *member)
 {
     const struct register_row *row = &member->row;
@@ -62,7 +62,7 @@ void state_topics_hold_members(struct name_register *members, bool may_return, b
         const bool is_doubted = may_be_outdated(entry);
         const bool is_awaited = may_return && entry->row.state == NAME_OFFLINE;
         state_topics_hold(members, entry, is_doubted || is_awaited || lacks_event);
-        // A change that has stayed owed through an interruption is as old as a repeat.
+        // A change that has stayed pending through an interruption may be as outdated as a repeat.
         if (lacks_event || (is_doubted && !entry->member.is_confirmed)) {
             register_clear_pending(members, entry, PENDING_STATE);
         }
@@ -106,7 +106,7 @@ static void write_some(struct name_register *names, enum pending_work work, int 
             entry->is_state_held && !register_is_pending(names, entry, PENDING_STATE);
         register_clear_pending(names, entry, PENDING_STATE);
         register_clear_pending(names, entry, PENDING_STATE_REPEAT);
-        // A state follows its event, whose acknowledgement makes it owed again.
+        // A state topic follows its event, whose acknowledgement marks it as pending again.
         if (is_held || register_awaits_event(names, entry)) {
             continue;
         }
