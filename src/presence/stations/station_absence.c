@@ -8,9 +8,9 @@
 
 enum {
     TRANSIT_MAX_MS = 5000, // a report may have been on its way for this long
-    TRANSIT_PARTS = 4,     // or for this part of its sender's age, which includes the handshakes
-    DRIFT_PARTS = 1000,    // a device's clock may be slow by this part
-    ROUNDED_AGE_S = 2,     // such an age is mostly rounding
+    TRANSIT_PARTS = 4,  // the transit, with its handshakes, is also at most 1/4 of the reported age
+    DRIFT_PARTS = 1000, // a device's clock may be slow by 1/1000
+    ROUNDED_AGE_S = 2,  // an age up to this is mostly rounding
 };
 
 static const char *const texts[] = {"", "rebooted", "restarted", "network"};
@@ -30,7 +30,8 @@ int absence_cause_parse(const char *text)
     return ABSENCE_UNKNOWN;
 }
 
-// Neither of these two holds for an age that is unknown, or close to the length of the silence.
+// These two functions say whether a boot or start, `age_s` ago, came during the station's silence
+// or before it. Neither holds for an age that is unknown, or close to the length of the silence.
 static bool began_in_silence(uint32_t age_s, int64_t silence_ms)
 {
     const int64_t age_ms = (int64_t)age_s * MS_PER_S;
@@ -98,7 +99,8 @@ void station_absence_end(struct register_entry *entry, struct register_time now)
     if (row->seen_ms == 0 || row->seen_ms > absence->left_ms) {
         return;
     }
-    // The station may have reported unheard until its will, so both bounds must give one cause.
+    // The silence began between the last report that was heard and the will, so both bounds must
+    // give the same cause.
     const int64_t longest_ms = absence->left_ms - row->seen_ms + away_ms;
     const int64_t shortest_ms = absence->follows_report ? longest_ms : absent_ms;
     const enum absence_cause cause = find_cause(observed->ages, absence->reason, longest_ms);

@@ -5,11 +5,12 @@
 
 #include "presence/row_absences.h"
 
-// These change the absences of the entry's row for the leave or join that its observation has.
+// These begin or end the absence in the entry's row, for the leave or join in its observation.
 void station_absence_begin(struct register_entry *entry, struct register_time now);
 void station_absence_end(struct register_entry *entry, struct register_time now);
 
-// The words of events and rows. ABSENCE_UNKNOWN is "", and the parser returns it for another word.
+// These convert a cause to and from the text of events and rows. ABSENCE_UNKNOWN is "", and the
+// parser returns it for any other text.
 const char *absence_cause_text(enum absence_cause cause);
 int absence_cause_parse(const char *text);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Sends the rows, events and state topics that the stations' publisher owes. Each kind has its own
+// Sends the pending rows, events and state topics of the stations' publisher. Each kind has its own
 // pace, so that a broker which refuses one does not hold up the others (rules R12 to R14).
 #include "station_parts.h"
 
@@ -44,7 +44,8 @@ static bool has_pending_rows(const struct station_publisher *p)
     return p->is_request_pending || pending[PENDING_ROW] > 0 || pending[PENDING_SHARE] > 0;
 }
 
-// Changes and shared rows take turns, so that neither waits for the end of the other.
+// Changed rows and rows for catching up alternate, so that neither kind waits for the end of the
+// other.
 static enum pending_work next_work(const struct station_publisher *p)
 {
     enum pending_work other = p->rows.work == PENDING_ROW ? PENDING_SHARE : PENDING_ROW;
@@ -79,7 +80,7 @@ static void send_rows(struct station_publisher *p)
 void station_publisher_refuse_rows(struct station_publisher *p)
 {
     pace_refuse(&p->rows.pace);
-    // The others would take a skipped number for a lost message, and ask for all rows.
+    // The others would take a skipped number for a lost message, and request all rows.
     p->number = MAX(p->number - 1, 0);
 }
 
@@ -122,7 +123,7 @@ static void send_events(struct station_publisher *p)
             continue;
         }
         bool is_taken = p->ops->publish(names->context, entry);
-        // Rule R4: the event may be that of a stored row.
+        // Rule R4: the event may come from a stored row, and so reach the topic after a newer one.
         if (is_taken && !entry->station.has_published_event) {
             entry->station.has_published_event = true;
             entry->station.resumed_ms = p->stations->now.ms;
@@ -158,7 +159,8 @@ static void check_events(struct station_publisher *p)
 {
     struct name_register *names = &p->stations->names;
     const bool were_stuck = names->are_events_stuck;
-    // One lost batch also takes that long, but its repeat will keep the order of events.
+    // One lost batch also makes the pace stuck, but its repeat keeps the order of events. Two
+    // failures are therefore needed.
     names->are_events_stuck = p->events.failures > 1 && pace_is_stuck(&p->events.pace, now_of(p));
     if (were_stuck || !names->are_events_stuck) {
         return;
@@ -213,14 +215,14 @@ bool station_publisher_has_due_events(const struct station_publisher *p)
     if (!p->stations->names.are_events_stuck) {
         return has_pending_events(p);
     }
-    // If a state may end the connection, even stuck events get the beginning of each new one.
+    // If a state topic may end the connection, even stuck events go first on each new connection.
     return p->stations->names.states.pace.losses > 0 && p->publishes && !station_outbox_yields(p);
 }
 
 static bool may_write_states(const struct station_publisher *p)
 {
     const struct name_register *names = &p->stations->names;
-    // Where the broker has a limit, a state would use up its quota or end the connection.
+    // Where the broker has a limit, a state topic would use up its quota or end the connection.
     bool has_limit = p->events.pace.slowness > 0 || names->states.pace.slowness > 0;
     if (has_limit || names->pending[PENDING_EVENT] >= STATION_BATCH_MAX) {
         return !station_publisher_has_due_events(p);

@@ -16,7 +16,7 @@ static inline int64_t now_of(const struct station_publisher *p)
 // Changes some of the rows that differ from this agent's observations.
 void station_rows_review(struct station_publisher *p);
 
-// Notes that the broker has the row's event.
+// Notes that the broker has acknowledged the row's event.
 void station_rows_acknowledge(struct station_publisher *p, struct register_entry *entry);
 
 // Publishes the name's present state as a new event.
@@ -24,10 +24,12 @@ void station_rows_repeat(struct station_publisher *p, struct register_entry *ent
 
 // --- station_recovery.c ---
 
-// Call this whenever the agent has caught up.
+// Begins the verification of rule R16 and the hold of rule R6. Call it whenever the agent has
+// caught up.
 void station_recovery_begin(struct station_publisher *p);
 
-// Needs no deadline, since the probes wake the agent once in a gap.
+// Continues the verification and the hold. It needs no deadline, since the probes wake the agent
+// once in a gap.
 void station_recovery_run(struct station_publisher *p);
 
 // --- station_outbox.c ---

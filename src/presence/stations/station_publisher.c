@@ -7,8 +7,8 @@
 #include <sys/param.h>
 
 enum {
-    TAKEOVER_GAPS = 3,
-    STUCK_EXTRA_GAPS = 2, // in addition, for an agent that could not publish
+    TAKEOVER_GAPS = 3,    // an agent takes over after the publisher has been silent this long
+    STUCK_EXTRA_GAPS = 2, // an agent that could not publish waits this much longer
 };
 
 // --- Who publishes -------------------------------------------------------------------------------
@@ -33,14 +33,14 @@ static bool may_take_over(const struct station_publisher *p)
 static void take_over(struct station_publisher *p)
 {
     struct name_register *names = &p->stations->names;
-    // Agents of release 0.6.0 number new names from here.
+    // Agents of release 0.6.0 derive the serials of new names from `first_serial`.
     if (names->first_serial == 0) {
         names->first_serial = p->stations->now.ms;
     }
     p->publishes = names->is_writer = true;
     p->follows = false;
     p->takeover_ns = now_of(p);
-    p->pause_ns = now_of(p) + p->gap_ns / 2; // a rival with a lower name may be taking over too
+    p->pause_ns = now_of(p) + p->gap_ns / 2; // an agent with a lower name may be taking over too
     FOR_ENTRIES (entry, names) {
         entry->station.has_published_event = false;
         station_register_note(p->stations, entry);
@@ -79,7 +79,7 @@ void station_publisher_catch_up(struct station_publisher *p)
     share_all(p);
 }
 
-// Neither other agents nor the broker mark the end of their answer, so a pause ends each step.
+// Neither other agents nor the broker mark the end of their response, so a pause ends each step.
 static void advance(struct station_publisher *p)
 {
     if (p->stations->names.heard_ns < p->progress_ns + p->gap_ns / 2) {
@@ -129,7 +129,7 @@ void station_publisher_connect(struct station_publisher *p, bool is_up)
     }
 }
 
-// Returns for how long this agent has neither heard nor had a reason not to.
+// Returns for how long no probe has returned, without a backlog or past stall that explains it.
 static int64_t stall_ns(const struct station_publisher *p)
 {
     return now_of(p) - MAX(p->stations->names.heard_ns, p->busy_ns);
@@ -151,8 +151,9 @@ static void note_backlog(struct station_publisher *p)
     p->ran_ns = now_of(p);
 }
 
-// Probes return in their order. Returns whether this one has overtaken one that was sent during a
-// stall or backlog. At other times, a lost probe may only show a quota on what this agent sends.
+// Probes return in their order. Returns whether this probe has overtaken one that was sent during a
+// stall or backlog, which shows that messages were dropped. At other times, a lost probe may only
+// show a quota on what this agent sends.
 static bool shows_loss(const struct station_publisher *p, int64_t sent_ns)
 {
     if (p->tracked_probe_ns == 0 || sent_ns <= p->tracked_probe_ns) {
@@ -224,7 +225,7 @@ void station_publisher_receive(struct station_publisher *p, const struct station
     if (header->asks) {
         share_all(p);
     }
-    // Do not take over with only a part of the rows.
+    // An agent does not take over while it has only a part of the rows.
     if (header->shares && !p->publishes) {
         step_down(p);
         p->progress_ns = now_of(p);
@@ -277,7 +278,7 @@ static int64_t work_ns(const struct station_publisher *p)
     return MAX(at_ns, p->pause_ns);
 }
 
-// Rule R9.
+// Rule R9: forgets the names that have been offline for the time `forget`.
 static void drop_old(struct station_publisher *p)
 {
     int count = 0;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Decides which agent publishes the joins and leaves of stations, and keeps the agents' rows alike
+// Decides which agent publishes the joins and leaves of stations, and synchronizes the agents' rows
 // (doc/protocol/presence.md, "Stations"). All its messages use one connection, which keeps their
 // order. station_rows.c changes the rows, and station_outbox.c sends them and their events.
 #ifndef PRESENCE_STATIONS_STATION_PUBLISHER_H
@@ -10,117 +10,119 @@
 enum {
     STATION_BATCH_MAX = 100,
     STATION_ROWS_MAX = 2 * STATION_BATCH_MAX, // an event has a row before and after it
-    STATION_PEERS_MAX = 8,                    // other agents whose lost messages are noticed
+    STATION_PEERS_MAX = 8, // the most other agents whose lost messages are noticed
 };
 
 // What an agent says of itself in each message to the other agents.
 struct station_header {
     const char *node;
-    int64_t number;       // counts the sender's messages
+    int64_t number;       // the sequence number of the sender's message
     int64_t first_serial; // see struct name_register
-    bool publishes;
-    bool asks;   // for all rows
-    bool shares; // more rows follow
-    bool is_old; // the rows are for catching up, and have memos
+    bool publishes;       // the sender is the publisher
+    bool asks;            // the sender requests all rows
+    bool shares;          // more rows follow
+    bool is_old;          // the rows are for catching up, and have shared timeouts
     // Hashes of settings that all agents need alike, for the caller; 0: not given.
     uint32_t watches, leave_after;
 };
 
-// They get the context of the register.
+// The callbacks get the context of the register.
 struct station_publisher_ops {
-    // Sends one message. Returns how many of the rows it has, at least one if any; -1: it failed.
+    // Sends one message to the other agents. Returns how many of the rows it contains, which is at
+    // least one if there are any, or -1 if sending has failed.
     int (*send)(void *context, const struct station_header *header,
                 struct register_entry *const *entries, int count);
     // Publishes the row's join or leave on the event topic. Returns false if it could not.
     bool (*publish)(void *context, const struct register_entry *entry);
-    // Reports the row's join or leave to this agent's own hooks and readers. `is_initial`: nothing
-    // has happened, but a new agent learns the fleet.
+    // Reports the row's join or leave to this agent's own hooks and readers. `is_initial` says that
+    // nothing has happened, but a new agent learns the fleet.
     void (*emit)(void *context, const struct register_entry *entry, bool is_initial);
-    // Sends the time through the subscription to the reports, for station_publisher_echo().
+    // Publishes a probe with that time. When it returns, the caller passes the time to
+    // station_publisher_echo().
     void (*probe)(void *context, int64_t now_ns);
     // Begins or ends the subscription to the state topics, for station_publisher_read().
     void (*read_states)(void *context, bool begins);
 };
 
-// The steps after an interruption.
+// The steps of catching up after an interruption.
 enum station_progress { STATIONS_AWAIT_ROWS, STATIONS_READ_STATES, STATIONS_CAUGHT_UP };
 
 // Initialize with zeros, `stations`, `ops`, `self`, `is_new`, `is_restored` and a random `seed`.
 struct station_publisher {
-    struct station_register *stations; // the caller's, which feeds it with reports
+    struct station_register *stations; // the caller owns it, and feeds it with reports
     const struct station_publisher_ops *ops;
     const char *self;
     uint64_t seed;
-    bool is_new;      // no row was stored
+    bool is_new;      // the agent has started without stored rows
     bool is_restored; // the stored rows come from a backup; cleared once the agent has caught up
     // The caller keeps these current:
     int64_t gap_ns, forget_ns;
     bool is_acked;          // the broker has answered everything
-    bool has_missed;        // messages were dropped since the last echo
+    bool has_missed;        // messages were dropped since the last probe returned
     bool is_behind;         // received messages wait to be read
     bool is_reading_denied; // the broker has refused the subscription to the state topics
 
     bool is_connected;
-    int64_t connected_ns, lost_ns, probed_ns;
-    int64_t tracked_probe_ns; // the one probe whose loss would be noticed; 0: none is on its way
+    int64_t connected_ns, lost_ns, probed_ns; // the last connection, disconnection and probe
+    int64_t tracked_probe_ns; // the time of the one probe whose loss would be noticed; 0: none
     int64_t busy_ns; // up to this time, a backlog or a past stall explains why probes are late
-    int64_t ran_ns;  // the last station_publisher_run()
-    bool has_heard;  // on this connection
+    int64_t ran_ns;  // the time of the last station_publisher_run()
+    bool has_heard;  // a probe has returned on this connection
     bool is_hearing; // probes return, and have done so without a long pause
     enum station_progress progress;
-    int64_t progress_ns; // when the last message of that step came
+    int64_t progress_ns; // when the last message of the step `progress` arrived
 
-    bool publishes;
+    bool publishes;              // this agent is the publisher
     bool follows;                // another agent has published since the last interruption
-    int64_t followed_ns;         // its last message
-    int64_t successor_stable_ns; // when it will have kept the post for PACE_STUCK_S
+    int64_t followed_ns;         // when that publisher's last message arrived
+    int64_t successor_stable_ns; // when that agent will have published for PACE_STUCK_S
     int64_t takeover_ns;         // when this agent takes over, or has done so
-    int64_t pause_ns;            // it changes and sends no rows before this time
-    int64_t sent_ns;             // when it last sent a message
-    int64_t cleaned_ns;          // when it last dropped old names
-    int64_t number;              // of its last message
+    int64_t pause_ns;            // this agent changes and sends no rows before this time
+    int64_t sent_ns;             // when this agent last sent a message
+    int64_t cleaned_ns;          // when this agent last dropped old names
+    int64_t number;              // the sequence number of this agent's last message
     unsigned peers_seen;
     struct {
         uint64_t key;
-        int64_t number; // of the agent's last message
+        int64_t number; // the sequence number of that agent's last message
     } peers[STATION_PEERS_MAX];
 
     struct {
         bool is_running;
         int64_t checked_ns;
-        int64_t waited_ns; // without interruptions
+        int64_t waited_ns; // how long the verification has run, without interruptions
         int64_t hold_ns;   // the time left until outdated states are corrected
     } recovery;            // for station_recovery.c
 
-    bool is_request_pending;
+    bool is_request_pending; // this agent has yet to request the others' rows
     struct {
         struct pace pace;
-        enum pending_work work; // of the open batch
-        bool asks;
+        enum pending_work work; // the work that the open batch does
+        bool asks;              // the open batch has the request for the others' rows
         int count;
         struct register_entry *entries[STATION_ROWS_MAX];
     } rows;
     struct {
         struct pace pace;
         struct {
-            struct register_entry *entry; // NULL: refused
+            struct register_entry *entry; // NULL: the event was refused
             int64_t serial;
         } batch[STATION_BATCH_MAX];
-        unsigned failures; // of batches, since the broker last accepted an event
+        unsigned failures; // the failed batches since the broker last accepted an event
     } events;
 };
 
-// The connection has come up, or was lost.
+// Notes that the connection has come up, or was lost.
 void station_publisher_connect(struct station_publisher *publisher, bool is_up);
 
-// A probe has returned.
+// Notes that the probe of `sent_ns` has returned.
 void station_publisher_echo(struct station_publisher *publisher, int64_t sent_ns);
 
 // Exchanges all rows again, because this agent may have missed those of others.
 void station_publisher_catch_up(struct station_publisher *publisher);
 
-// Handle a message of another agent: first its header, and then each row. A row is merged into the
-// entry that station_publisher_admit() returns, unless that is NULL.
+// These handle a message of another agent: first its header, and then each row. A row is merged
+// into the entry that station_publisher_admit() returns, unless that is NULL.
 void station_publisher_receive(struct station_publisher *publisher,
                                const struct station_header *header);
 struct register_entry *station_publisher_admit(struct station_publisher *publisher,
@@ -133,8 +135,8 @@ void station_publisher_merge(struct station_publisher *publisher, struct registe
 void station_publisher_read(struct station_publisher *publisher, const char *name,
                             const struct register_row *state);
 
-// The broker has refused a message to the other agents, or the entry's event. For state topics, see
-// state_topics_refuse().
+// These note that the broker has refused a message to the other agents, or the entry's event. For
+// state topics, see state_topics_refuse().
 void station_publisher_refuse_rows(struct station_publisher *publisher);
 void station_publisher_refuse_event(struct station_publisher *publisher,
                                     const struct register_entry *entry);
@@ -143,13 +145,13 @@ void station_publisher_refuse_event(struct station_publisher *publisher,
 bool station_publisher_is_stuck(const struct station_publisher *publisher);
 
 // Whether another agent has published for so long that it would report stuck state topics itself.
-// Agents whose connections end at a state topic take turns sooner than that.
+// Agents whose connections end at a state topic replace each other sooner than that.
 bool station_publisher_has_successor(const struct station_publisher *publisher);
 
 // Whether events are about to be published, and so go before state topics (rule R13).
 bool station_publisher_has_due_events(const struct station_publisher *publisher);
 
-// Makes all agents forget a station: one that is offline, or that no timeout would end.
+// Makes all agents forget a station. That is allowed if the station is offline, or has no timeout.
 bool station_may_be_forgotten(const struct register_entry *entry);
 void station_publisher_forget(struct station_publisher *publisher, struct register_entry *entry);
 

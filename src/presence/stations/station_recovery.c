@@ -9,8 +9,8 @@
 #include <sys/param.h>
 
 enum {
-    WAIT_MAX_S = 480, // more than a full timeout at the defaults; a sleeper's may be days
-    CHECKS_MAX = 500, // names that are verified at once
+    WAIT_MAX_S = 480, // this exceeds a grace period at the defaults; that of a sleep may be days
+    CHECKS_MAX = 500, // the most names that are verified in one step
 };
 
 void station_recovery_begin(struct station_publisher *p)
@@ -23,7 +23,8 @@ void station_recovery_begin(struct station_publisher *p)
         p->recovery.waited_ns = 0;
         p->recovery.hold_ns = 0;
     }
-    // A running hold is not renewed, so that it also ends on a link that keeps breaking.
+    // A running hold of the state topics is not renewed, so that it also ends on a link that keeps
+    // breaking.
     if (p->recovery.hold_ns <= 0) {
         p->recovery.hold_ns = state_topics_return_ns(p->stations->leave_after_ns);
     }
@@ -32,7 +33,7 @@ void station_recovery_begin(struct station_publisher *p)
         return;
     }
     FOR_ENTRIES (entry, names) {
-        // A state topic that confirms the row has ended this debt.
+        // A state topic that matches the row has cleared this pending work.
         if (register_is_pending(names, entry, PENDING_STATE_REPEAT) &&
             entry->row.state != NAME_FORGOTTEN) {
             entry->station.is_unverified = true;
@@ -55,7 +56,7 @@ static bool has_waited(const struct station_publisher *p, const struct register_
     return p->recovery.waited_ns >= wait_ns;
 }
 
-// Returns whether the name's state was passed on.
+// Ends the name's verification if it can, and returns whether it has done so.
 static bool verify(struct station_publisher *p, struct register_entry *entry)
 {
     struct name_register *names = &p->stations->names;

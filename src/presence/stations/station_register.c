@@ -7,16 +7,15 @@
 #include <sys/param.h>
 
 enum {
-    QUIET_S = 2,      // between two changes of a name's state topic that are no events
-    REPLAY_MS = 1000, // a bridge repeats the retained messages of one device within this time
-    OLD_WILL_DELAYS =
-        5,           // times `leave-after`, in which a device can reconnect to a restarted broker
-    EARLY_PARTS = 4, // a sleeper may wake by this part of its sleep before its time
+    QUIET_S = 2,         // the least time between two changes of a state topic that are no events
+    REPLAY_MS = 1000,    // a bridge repeats the retained messages of one device within this time
+    OLD_WILL_DELAYS = 5, // a device reconnects to a restarted broker within so many `leave-after`
+    EARLY_PARTS = 4,     // a station may wake early by 1/4 of its sleep
 };
 
 // --- Timeouts ------------------------------------------------------------------------------------
 
-// A station expires after 2.2 times its promise, so that one report may be lost.
+// A station expires after 2.2 times its report interval, so that one report may be lost.
 static int64_t silence_ns(uint32_t for_s)
 {
     return (for_s != 0 ? for_s : STATION_FOR_DEFAULT_S) * NS_PER_S * 22 / 10;
@@ -32,6 +31,7 @@ static int64_t retry_ns(const struct observation *observed)
     return for_s * NS_PER_S * 12 / 11;
 }
 
+// Whether a will or the station's own `gone` has arrived since its last report.
 static bool has_will(const struct observation *observed)
 {
     return observed->reason != NAME_EXPIRED;
@@ -50,7 +50,8 @@ static int64_t expiry_ns(const struct station_register *s, const struct observat
     return from_ns + silence_ns(observed->for_s) + s->leave_after_ns;
 }
 
-// Returns the deadline of a station that has fallen asleep unheard, for about as long as before.
+// Returns the deadline of a station that has fallen asleep during an interruption, for about as
+// long as before.
 static int64_t unheard_sleep_ns(const struct station_register *s,
                                 const struct observation *observed)
 {
@@ -65,7 +66,7 @@ static int64_t old_will_ns(const struct station_register *s)
     return s->now.ns + OLD_WILL_DELAYS * s->leave_after_ns;
 }
 
-// Returns the end of a full timeout that begins now.
+// Returns the end of a grace period that begins now.
 static int64_t grace_ns(const struct station_register *s, const struct observation *observed)
 {
     const int64_t connected_ns = s->now.ns + retry_ns(observed);
@@ -75,7 +76,8 @@ static int64_t grace_ns(const struct station_register *s, const struct observati
     return MAX(expiry_ns(s, observed, connected_ns), unheard_sleep_ns(s, observed));
 }
 
-// Rule R7: a sleeper that cannot have woken yet has sent nothing that this agent could miss.
+// Rule R7: a sleeping station that cannot have woken yet has sent nothing that this agent could
+// miss.
 static bool is_certainly_asleep(const struct station_register *s,
                                 const struct observation *observed)
 {
@@ -90,11 +92,12 @@ static void grant_grace(struct station_register *s, struct register_entry *entry
 {
     struct observation *observed = &entry->observed;
     observed->is_present = false;
-    // Rule R17: the station may have reported meanwhile. Only its own word still dates its end.
+    // Rule R17: the station may have reported meanwhile. Only its own `gone` still dates the
+    // beginning of its absence.
     if (observed->reason == NAME_EXPIRED || observed->reason == NAME_LOST) {
         observed->began_ns = 0;
     }
-    // A device without regular reports does not repeat itself, so its last word stands.
+    // A device without regular reports does not repeat itself, so its reported state stays valid.
     if (observed->for_s == 0 && !has_will(observed)) {
         return;
     }
@@ -105,7 +108,7 @@ static void grant_grace(struct station_register *s, struct register_entry *entry
     if (observed->for_s != 0 && observed->reason == NAME_LOST) {
         observed->reason = NAME_EXPIRED;
     }
-    // The next interruption may hide the waking too, and find no grace left.
+    // The next interruption may hide the waking too, when no grace period is left.
     if (observation_has_due_time(observed)) {
         observed->deadline_ns += observed->for_s * NS_PER_S;
     }
@@ -121,7 +124,7 @@ static void end_observation(struct observation *observed)
     observed->deadline_ns = REGISTER_NEVER;
 }
 
-// --- Differences ---------------------------------------------------------------------------------
+// --- Differences between the observation and the row ---------------------------------------------
 
 bool station_is_reporting(const struct register_entry *entry)
 {
@@ -140,7 +143,8 @@ static bool needs_event(const struct register_entry *entry)
     if (!name_is_joined(row->state)) {
         return observed->seen_ms != 0 || name_is_joined(observed->reported_state);
     }
-    // A name that is merely presumed to be there settles a doubt by its report or its silence.
+    // A row in doubt gets its event once the station has reported. A station that stays silent gets
+    // its leave instead, unless it has no timeout.
     return row->is_doubted && !has_will(observed) &&
            (observed->is_present || observed->deadline_ns == REGISTER_NEVER);
 }
@@ -155,12 +159,12 @@ static bool needs_update(const struct register_entry *entry)
     if (observed->state != row->state || entry->station.has_new_tags) {
         return true;
     }
-    // A sleeper that has reported again has a new time of return.
+    // A sleeping station that has reported again has a new time of return.
     if (observed->state == NAME_ASLEEP) {
         return observed->is_present && observed->seen_ms != row->seen_ms;
     }
-    // The row's promise times the name on an agent that has not heard it, so it must be about
-    // right.
+    // An agent that has not heard the station takes the timeout from the row's report interval, so
+    // that must be about right.
     return observed->for_s > row->for_s || 2 * observed->for_s < row->for_s;
 }
 
@@ -195,7 +199,7 @@ void station_register_note(struct station_register *s, struct register_entry *en
 
 void station_register_retag(struct station_register *s, struct register_entry *entry)
 {
-    // A join has the tags anyway.
+    // An offline station needs no update, because its next join has the tags.
     if (name_is_joined(entry->row.state)) {
         entry->station.has_new_tags = true;
         station_register_note(s, entry);
@@ -215,7 +219,8 @@ static bool may_have_missed_return(const struct station_register *s,
     if (entry->has_made_leave && entry->absence_learned.ns > s->resumed_ns) {
         return false;
     }
-    // A station with regular reports would have shown itself by that time.
+    // A station with regular reports would have been heard within its timeout after the
+    // interruption.
     return report->for_s == 0 || s->now.ns < s->resumed_ns + silence_ns(report->for_s);
 }
 
@@ -237,13 +242,13 @@ static void note_return(const struct station_register *s, struct register_entry 
     }
     observed->returned_ns = s->now.ns;
     observed->ages = report->ages;
-    // A battery device starts for each report, so that is no cause.
+    // A battery device boots for each report, so a reboot is no cause of its absence.
     if (report->state == NAME_ASLEEP) {
         observed->ages.uptime_s = 0;
     }
 }
 
-// Rule R7: a sleep that is likely to recur, unlike one planned absence of a station that is
+// Rule R7: whether the sleep is likely to recur, unlike one planned sleep of a station that is
 // otherwise online. Waking renews `since_ms`, but is no event.
 static bool is_regular_sleep(const struct station_register *s, const struct register_entry *entry)
 {
@@ -286,12 +291,12 @@ static void on_report(struct station_register *s, struct register_entry *entry,
         entry->station.replay_ns = 0;
     }
     observed->deadline_ns = expiry_ns(s, observed, s->now.ns);
-    // Another watch's period is no announced time of return, so a sleep does not shorten its
-    // timeout.
+    // A report interval from another watch is no announced time of return, so a sleep does not
+    // shorten the timeout.
     if (report->for_s == 0 && observed->for_s != 0) {
         observed->deadline_ns = s->now.ns + silence_ns(observed->for_s) + s->leave_after_ns;
     }
-    // The store must learn that the name has shown itself, or may be silent for longer.
+    // The store must learn that the name was heard again, or may be silent for longer.
     if (old.missed_timeouts > 0 || observed->for_s > old.for_s ||
         observed->slept_s != old.slept_s) {
         register_touch(&s->names, entry);
@@ -312,7 +317,8 @@ static bool accepts_will(const struct station_register *s, const struct register
     if (!name_is_joined(observed->state)) {
         return false;
     }
-    // A sleeper may switch off without closing its connection. Its due time will tell.
+    // A sleeping station may switch off without closing its connection, so only its time of return
+    // counts.
     if (observed->state == NAME_ASLEEP && observed->for_s != 0 && will->reason == NAME_LOST) {
         return false;
     }
@@ -328,13 +334,13 @@ static void on_will(const struct station_register *s, struct observation *observ
 {
     int64_t deadline_ns = s->now.ns + s->leave_after_ns;
     // The will is that of an earlier connection, or of a later one that began during this agent's
-    // interruption. In the first case, the station keeps its promise.
+    // interruption. In the first case, the station's next report cancels the leave.
     if (will->reason == NAME_LOST && is_of_other_session(observed, will)) {
         deadline_ns = unheard_sleep_ns(s, observed);
     } else {
         observed->is_present = true;
     }
-    // The will may follow the station's own word, which is the better reason.
+    // The will may follow the station's own `gone`, which has the better reason.
     if (!has_will(observed)) {
         observed->reason = will->reason;
         observed->follows_report = observed->began_ns != 0;
@@ -349,7 +355,8 @@ static void on_will(const struct station_register *s, struct observation *observ
 }
 
 // Rule R5: a bridge repeats retained messages as live ones, in any order. Returns true if the
-// message is part of such a replay. Otherwise, telemetry delays the join until that is certain.
+// message is part of such a replay. Otherwise, the join after telemetry waits until no replay can
+// explain it.
 static bool absorbs_replay(const struct station_register *s, struct register_entry *entry,
                            const struct station_message *message)
 {
@@ -367,7 +374,7 @@ static bool absorbs_replay(const struct station_register *s, struct register_ent
         return false;
     }
     // The device may have died while the bridge was down. If it has merely replaced its connection,
-    // it will say its word of life, as it did before.
+    // it will report its state as online again.
     if (message->is_device_will && name_is_joined(observed->reported_state)) {
         entry->station.replay_ns = s->now.ns + REPLAY_MS * NS_PER_MS;
     }
@@ -395,7 +402,7 @@ static bool take_fresh(struct station_register *s, struct register_entry *entry,
         return true;
     }
     if (observed->state == NAME_UNKNOWN) {
-        observed->state = NAME_ONLINE; // presumed, so that a will takes its usual course
+        observed->state = NAME_ONLINE; // presumed, so that a will leads to a leave
         observed->reason = NAME_EXPIRED;
         observed->for_s = message->for_s;
     }
@@ -408,7 +415,7 @@ static bool take_fresh(struct station_register *s, struct register_entry *entry,
     }
     station_sessions_end(s, entry, message);
     if (!accepts_will(s, entry, message)) {
-        // A row may yet show that the name was online, and the will is then its last word.
+        // A row may yet show that the name was online, and the will is then its reported state.
         entry->station.retained = message->is_device_will ? NAME_OFFLINE : NAME_UNKNOWN;
         return false;
     }
@@ -431,7 +438,8 @@ static void start_timeout(struct station_register *s, struct register_entry *ent
     }
 }
 
-// Whether a retained word is all that can be known of the name, and differs from its last one.
+// Whether a retained state is all that can be known of the name, and differs from its last reported
+// state.
 static bool is_new_reported_state(const struct register_entry *entry,
                                   enum name_state reported_state)
 {
@@ -453,7 +461,7 @@ static void apply_retained_state(struct station_register *s, struct register_ent
 {
     struct observation *observed = &entry->observed;
     const enum name_state reported_state = entry->station.retained;
-    // Having heard the same will before an interruption must not delay the leave.
+    // A will that this agent has also received before an interruption must not delay the leave.
     const bool is_will_pending = name_is_joined(observed->state) && has_will(observed);
     if (is_will_pending && reported_state == NAME_OFFLINE && observed->for_s == 0) {
         observed->deadline_ns = MIN(observed->deadline_ns, old_will_ns(s));
@@ -475,7 +483,7 @@ static void apply_retained_state(struct station_register *s, struct register_ent
     register_touch(&s->names, entry);
 }
 
-// Adds to what retained messages say of a name of which nothing else is known.
+// Applies a retained message to a name of which nothing else is known.
 static void introduce(struct register_entry *entry, const struct station_message *message)
 {
     struct observation *observed = &entry->observed;
@@ -500,7 +508,8 @@ static bool take_old(struct station_register *s, struct register_entry *entry,
         observed->reason = NAME_EXPIRED;
         observed->source = message->source;
     }
-    // It may start a timeout. It ends only one that no watch has any longer.
+    // A retained message may start a timeout. It ends a timeout only if no watch of the name has
+    // one any longer.
     if (observed->for_s == 0 && message->for_s != 0) {
         start_timeout(s, entry, message);
     } else if (!message->keeps_timeout && message->for_s == 0 && !has_will(observed)) {
@@ -522,7 +531,7 @@ static bool may_introduce(const struct station_message *message)
     if (message->state == NAME_OFFLINE) {
         return message->is_device_will;
     }
-    // Neither a join nor a leave could follow from this.
+    // Neither a join nor a leave could follow from retained telemetry without a timeout.
     if (message->is_old && message->is_telemetry && message->for_s == 0) {
         return false;
     }
@@ -565,7 +574,8 @@ static bool outweighs_row(const struct station_register *s, const struct registe
     if (entry->row.state == NAME_FORGOTTEN && entry->row.is_event_pending && observed->for_s == 0) {
         return false;
     }
-    // Accept a leave, unless a report contradicts it. An overdue one is the cause of a new leave.
+    // The row's leave counts, unless a report contradicts it. An overdue report does not contradict
+    // a new leave, since it is the cause of that leave.
     if (!name_is_joined(entry->row.state)) {
         return station_is_reporting(entry) && (is_old || !is_overdue(s, observed));
     }
@@ -577,7 +587,8 @@ static bool outweighs_row(const struct station_register *s, const struct registe
     return is_alive || (observed->for_s == 0 && has_fresh_will);
 }
 
-// Continues the other agent's timeout, or starts a full one. Neither shortens this agent's own.
+// Continues the other agent's shared timeout, or starts a grace period. Neither shortens this
+// agent's own timeout.
 static void presume(struct station_register *s, struct register_entry *entry,
                     const struct shared_timeout *timeout)
 {
@@ -586,7 +597,7 @@ static void presume(struct station_register *s, struct register_entry *entry,
     const struct register_row *row = &entry->row;
     if (name_is_joined(timeout->observed.state)) {
         *observed = shared_timeout_resume(timeout, s->now.ns);
-        // The timeout of an agent that has just thawed includes its freeze.
+        // The timeout of an agent that was suspended includes the time of its suspension.
         if (observed->deadline_ns != REGISTER_NEVER) {
             observed->deadline_ns = MIN(observed->deadline_ns, grace_ns(s, observed));
         }
@@ -641,7 +652,7 @@ static void expire(const struct station_register *s, struct observation *observe
         end_observation(observed);
         return;
     }
-    // Rule R15: silence does not count without the subscription, whose return gives a grace.
+    // Rule R15: silence does not count without the subscription, whose return gives a grace period.
     observed->missed_timeouts = REGISTER_MISSED_TIMEOUTS_MAX - 1;
     observed->began_ns = 0;
     observed->deadline_ns = grace_ns(s, observed);
@@ -664,7 +675,8 @@ static void expire_slice(struct station_register *s, uint32_t slice)
     s->slices_ns[slice] = earliest_ns;
 }
 
-// A name that a full publisher has refused never gets a row, and must not fill this table.
+// A name that the publisher's full register has refused never gets a row, and must not fill this
+// agent's table.
 static void drop_unpublished(struct station_register *s)
 {
     if (s->names.is_writer || s->names.used < s->names.capacity) {
@@ -699,7 +711,7 @@ void station_register_expire(struct station_register *s)
 static void interrupt(struct station_register *s, struct register_entry *entry, int64_t outage_ns)
 {
     struct observation *observed = &entry->observed;
-    // Cancel a leave that is not on the topic yet, since the station may have returned.
+    // A leave that is not on the event topic yet is cancelled, since the station may have returned.
     if (observed->state == NAME_OFFLINE && name_is_joined(entry->row.state)) {
         observed->state = entry->row.state;
         observed->deadline_ns = s->now.ns - outage_ns;
@@ -712,8 +724,8 @@ static void interrupt(struct station_register *s, struct register_entry *entry, 
     station_register_note(s, entry);
 }
 
-// Rule R1: the will stands. But the stall may have been the broker's, and then the station could
-// not return.
+// Rule R1: a will outlasts a stall. Its timer stands still, because the stall may have been the
+// broker's, and then the station could not return.
 static void delay_will(const struct station_register *s, struct observation *observed,
                        int64_t stall_ns)
 {
@@ -722,7 +734,8 @@ static void delay_will(const struct station_register *s, struct observation *obs
     }
     const int64_t resumed_ns = MIN(observed->deadline_ns + stall_ns, s->now.ns + s->leave_after_ns);
     observed->deadline_ns = MAX(observed->deadline_ns, resumed_ns);
-    // Rule R17.
+    // Rule R17: the beginning of the absence is unknown, since this agent could not hear after the
+    // will.
     if (observed->reason == NAME_LOST) {
         observed->began_ns = 0;
     }

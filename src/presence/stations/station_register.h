@@ -9,35 +9,38 @@
 
 enum { STATION_FOR_DEFAULT_S = 120, STATION_FOR_MAX_S = 604800, STATION_SLICES = 1024 };
 
+// A station's report or will, or the message of a watched device in that form.
 struct station_message {
     enum name_state state;   // online or asleep; offline for a will; forgotten removes the name
-    enum name_reason reason; // of a will
-    uint32_t session;        // a hash; 0: none
-    uint32_t for_s;          // 0: the message stands until the next one
+    enum name_reason reason; // the reason of a will
+    uint32_t session;        // a hash of the session; 0: none
+    uint32_t for_s; // the report interval or sleep; 0: the state lasts until the next message
     struct station_ages ages;
     uint16_t source;     // identifies the subscription; 0: unknown
-    bool is_old;         // it was retained, and so may be of any age
+    bool is_old;         // the message was retained, and so may be of any age
     bool is_device_will; // a watched device's will, which also counts for an unknown name
-    bool is_telemetry;   // a sign of life, as opposed to a word that names the device's state
-    bool is_later;       // a report that its connection may have sent after others (rule R18)
-    bool keeps_timeout;  // without `for_s`, it keeps the timeout that the name has
+    bool is_telemetry;   // the message shows that the device is alive, but names no state
+    bool is_later;       // the report may not be its connection's first (rule R18)
+    bool keeps_timeout;  // without `for_s`, the name keeps the timeout that it has
 };
 
 // Initialize with zeros and `names`, and restore the stored rows.
 struct station_register {
     struct name_register names;
-    // Whether the source is subscribed; for 0, whether all are. NULL: all always are.
+    // Returns whether the source is subscribed, or for 0 whether all are. If this is NULL, all
+    // always are.
     bool (*hears)(void *context, uint16_t source);
-    struct register_time now; // the caller keeps these two current
+    struct register_time now; // the caller keeps this and `leave_after_ns` current
     int64_t leave_after_ns;
-    int64_t earliest_ns;  // no deadline is earlier
-    int64_t review_ns;    // no entry with PENDING_REVIEW may change its row earlier
-    int64_t full_ns;      // until then, a station counts as refused for lack of room
+    int64_t earliest_ns; // no deadline is earlier
+    int64_t review_ns;   // no entry with PENDING_REVIEW may change its row earlier
+    // Until this time, the register counts as having refused a station for lack of room.
+    int64_t full_ns;
     int64_t duplicate_ns; // the latest `duplicate_ns` of the entries
     int64_t resumed_ns;   // the end of the last interruption in which reports may have been lost
     int64_t swept_ns;     // when a full table was last searched for names without a row
-    // Like `earliest_ns`, for the entries whose position leaves that remainder. An expiry thus
-    // searches only its own slice of the table.
+    // The earliest deadline of each slice. An entry's slice is its position modulo STATION_SLICES,
+    // so an expiry searches only a part of the table.
     int64_t slices_ns[STATION_SLICES];
 };
 
@@ -45,26 +48,28 @@ struct station_register {
 struct register_entry *station_register_receive(struct station_register *stations, const char *name,
                                                 const struct station_message *message);
 
-// Weighs a row that has come from another agent or from a state topic against the observation.
+// Updates the observation from a row of another agent or of a state topic, unless this agent's own
+// evidence is better (rule R4).
 void station_register_follow(struct station_register *stations, struct register_entry *entry,
                              const struct shared_timeout *timeout, bool is_old);
 
 // Ends the observations whose deadline is not after `names.heard_ns`.
 void station_register_expire(struct station_register *stations);
 
-// Gives all names time to report, after this agent has missed reports for `outage_ns`.
-// `doubts_wills`: the broker may have been stopping, or a report that cancels a will may be lost.
-// Otherwise the time of a pending will has only stood still.
+// Rule R1: gives all names a grace period, after this agent has missed reports for `outage_ns`.
+// `doubts_wills` says that the broker may have been stopping, or that a report which cancels a will
+// may be lost. Otherwise a pending will stays, and its timer has only stood still.
 void station_register_grant_grace(struct station_register *stations, int64_t outage_ns,
                                   bool doubts_wills);
 
-// The same for the names of one source, whose subscription was missing for `outage_ns`.
+// Rule R15: gives the names of one source a grace period, after its subscription was missing for
+// `outage_ns`.
 void station_register_resume(struct station_register *stations, uint16_t source, int64_t outage_ns);
 
 // Notes a change of the entry's observation or row.
 void station_register_note(struct station_register *stations, struct register_entry *entry);
 
-// Notes that the station's tags have changed, which its state topic has too.
+// Notes that the station's tags have changed, so that its state topic must change too.
 void station_register_retag(struct station_register *stations, struct register_entry *entry);
 
 // Whether the station has reported since the last interruption, and no will has followed.

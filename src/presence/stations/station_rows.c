@@ -8,7 +8,8 @@
 
 #include <sys/param.h>
 
-// Sleeping and waking raise the serial. That of the join was its time, unless a clock was wrong.
+// Returns the serial that the row had at its last event. Sleeping and waking have raised the serial
+// since a join, whose own serial was its time, unless a clock was wrong.
 static int64_t event_serial(const struct register_row *row)
 {
     if (row->is_event_pending || !name_is_joined(row->state)) {
@@ -48,7 +49,7 @@ static void end_verification(struct name_register *names, struct register_entry 
     state_topics_hold(names, entry, false);
 }
 
-// Every agent reports a change of the topic locally, whichever agent has published it.
+// Every agent emits a station's event to its own hooks, whichever agent has published it.
 static void set_row(struct station_publisher *p, struct register_entry *entry,
                     const struct register_row *row)
 {
@@ -199,8 +200,8 @@ void station_publisher_forget(struct station_publisher *p, struct register_entry
 
 // --- Rows of other agents ------------------------------------------------------------------------
 
-// Whether two agents have published the name without knowing of each other. In one line of changes,
-// the time of the last event grows with the serial.
+// Whether two agents have published the name without knowing of each other. In one sequence of
+// changes, the time of the last event grows with the serial.
 static bool have_diverged(const struct register_row *lower, const struct register_row *higher)
 {
     if (lower->serial == higher->serial) {
@@ -225,8 +226,8 @@ static bool has_missed_removal(const struct register_row *lower, const struct re
     return higher->expired_serial != 0 && higher->expired_serial < lower->serial;
 }
 
-// The higher serial wins, and then the later event. A doubt makes the publisher repeat the name's
-// present state.
+// Rule R4: the higher serial wins, and then the later event. A row in doubt makes the publisher
+// repeat the name's present state.
 static struct register_row merged(const struct register_row *own, const struct register_row *other,
                                   bool is_old)
 {
@@ -254,7 +255,8 @@ static struct register_row merged(const struct register_row *own, const struct r
     return row;
 }
 
-// Rule R4: an old row does not undo what the publisher has witnessed, whatever clock has dated it.
+// Rule R4: an old row does not undo an event that this publisher has published itself, whatever
+// clock has dated the row.
 static bool contradicts_own_event(const struct station_publisher *p,
                                   const struct register_entry *entry,
                                   const struct register_row *row)
@@ -297,7 +299,7 @@ struct register_entry *station_publisher_admit(struct station_publisher *p, cons
     if (row->state == NAME_UNKNOWN) {
         return NULL;
     }
-    // The mark of a forgotten name is not worth the room of another name.
+    // The tombstone of a forgotten name is not worth the room of another name.
     if (row->state == NAME_FORGOTTEN && register_is_full(names)) {
         return register_find(names, name);
     }
@@ -321,7 +323,7 @@ void station_publisher_merge(struct station_publisher *p, struct register_entry 
         overrule(p, entry, &row);
     } else if (row.serial != old.serial || row.state != old.state) {
         set_row(p, entry, &row);
-        entry->station.has_new_tags &= is_old; // the publisher has heard them too
+        entry->station.has_new_tags &= is_old; // a live row has the new tags
         station_register_follow(p->stations, entry, timeout, is_old);
         register_mark_pending(names, entry, p->publishes ? PENDING_STATE : PENDING_STATE_REPEAT);
     } else if (row.is_doubted != old.is_doubted || row.event_ms != old.event_ms ||
@@ -331,7 +333,7 @@ void station_publisher_merge(struct station_publisher *p, struct register_entry 
     } else if (absences_differ(&row, &old)) {
         set_row(p, entry, &row);
     }
-    // The sender is behind, and may have written its state while it was alone.
+    // The sender is behind, and may have written the state topic while it was alone.
     if (entry->row.serial > other->serial && entry->row.state != other->state) {
         register_mark_pending(names, entry, PENDING_STATE_REPEAT);
         register_mark_pending(names, entry, PENDING_SHARE);
@@ -340,7 +342,8 @@ void station_publisher_merge(struct station_publisher *p, struct register_entry 
 
 // --- State topics --------------------------------------------------------------------------------
 
-// Completes a state without a serial. Returns false unless it is a later change of a known station.
+// Completes a state topic that has no serial. Returns false unless it is a later change of a known
+// station.
 static bool complete_state(const struct register_entry *entry, struct register_row *state)
 {
     if (entry == NULL || entry->row.state == NAME_UNKNOWN) {
@@ -351,7 +354,7 @@ static bool complete_state(const struct register_entry *entry, struct register_r
     return state->since_ms > entry->row.since_ms;
 }
 
-// Rule R6.
+// Rule R6: an agent takes the later changes from the state topics, and writes the others again.
 void station_publisher_read(struct station_publisher *p, const char *name,
                             const struct register_row *state)
 {
@@ -373,8 +376,8 @@ void station_publisher_read(struct station_publisher *p, const char *name,
         } else {
             register_mark_pending(names, entry, PENDING_STATE_REPEAT);
         }
-        // The station may have returned during the outage; station_recovery.c ends the hold.
-        // A broker that fails to take states has not gone back, and must be reported soon.
+        // The station may have returned during the outage; station_recovery.c ends the hold. A
+        // broker that refuses state topics gets no hold, because that fault must be reported soon.
         const bool lacks_leave = name_is_joined(row.state) && entry->row.state == NAME_OFFLINE;
         if (lacks_leave && names->states.pace.slowness == 0) {
             state_topics_hold(names, entry, true);
@@ -388,7 +391,7 @@ void station_publisher_read(struct station_publisher *p, const char *name,
     entry = register_add(names, name);
     row.event_ms = MAX(row.since_ms, MIN(entry->row.event_ms + 1, REGISTER_TIME_MAX_MS));
     absences_merge(&row, &entry->row, false);
-    // Rule R16: a broker that has crashed has older states than the hooks.
+    // Rule R16: a broker that has crashed may have older states than the hooks were given.
     if (p->is_new && entry->row.state == NAME_UNKNOWN) {
         register_set_row(names, entry, &row, p->stations->now);
         entry->station.is_unverified = true;
