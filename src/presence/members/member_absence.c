@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The absences of members. They begin with the leave, and have neither `absent` nor `cause`.
+// The absences of members. A member's absence begins with its leave, and has neither `absent` nor
+// `cause`.
 #include "member_parts.h"
 
 #include "base/util/time_units.h"
@@ -10,7 +11,7 @@ static bool is_change_a_join(const struct register_entry *entry)
     return entry->member.reason == NAME_NEW || entry->member.reason == NAME_RETURNED;
 }
 
-// Rule R18: a member that shows itself just after an interruption may have been back for long.
+// Rule R18: a member that is first heard just after an interruption may have been back for long.
 static bool may_have_missed_return(const struct member_register *m,
                                    const struct register_entry *entry)
 {
@@ -37,7 +38,8 @@ void member_absence_note(const struct member_register *m, struct register_entry 
     }
 }
 
-// Until its timeout after an interruption has passed, this agent takes a silent member for present.
+// Whether this agent would have noticed the absence. Until the first timeout after an interruption
+// has passed, it takes a silent member for present.
 static bool has_settled_before(const struct member_register *m, const struct absence *absence)
 {
     const int64_t settled_ms = m->facts.now.ms + (m->settled_ns - m->facts.now.ns) / NS_PER_MS;
@@ -52,7 +54,7 @@ void member_absence_merge(const struct member_register *m, const struct register
 {
     const struct register_row *own = &entry->row;
     if (row->since_ms == own->since_ms && row->state == own->state) {
-        // Rule T1: an absence that only the other agent has seen was none.
+        // Rule T1: an absence is false if this agent has heard the member throughout.
         const bool has_heard = name_is_joined(own->state) && has_settled_before(m, other->absences);
         const bool is_false = has_heard && other->absences[0].left_ms >= own->since_ms;
         if (!is_false && entry->member.changed_ns == 0) {

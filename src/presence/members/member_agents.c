@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: MIT
-// The order in which the agents act (rule T4), and who writes a retained topic (rule T9).
+// The other agents of the group: the agent rank, which orders who acts first (rule T4), and who
+// writes a retained topic (rule T9).
 #include "member_parts.h"
 
 enum {
-    MEMBERS_PER_GAP = 32, // waits grow with the group, as in rule M5
-    RANK_GAPS = 2,        // an agent's time to see a change, publish it and tell the row
-    FULL_RANKS = 3,       // further ranks add only a step
+    MEMBERS_PER_GAP = 32, // each so many members add a gap to the unit of the waits, as in rule M5
+    RANK_GAPS = 2,        // an agent's time to observe a change, publish it and send the row
+    FULL_RANKS = 3,       // only so many agent ranks add RANK_GAPS; each further one adds one step
     STEPS_PER_GAP = 4,
 };
 
-// The lowest comes first.
+// The classes of rule T4. An agent of a lower class acts first.
 enum agent_class {
     CLASS_READY,
-    CLASS_NEW, // its join is not on the topic, so it may lack rows, and others may not know it
+    CLASS_NEW, // the agent's join is not on the topic, so it may lack rows, or be unknown
     CLASS_FAILING,
     CLASS_OBSERVER,
     CLASS_WITHOUT_TOPIC,
@@ -88,7 +89,7 @@ static int class_of(const struct register_entry *entry, unsigned traits)
     return entry->row.topic.is_join ? CLASS_READY : CLASS_NEW;
 }
 
-// A writer that keeps stations comes first, because its summary counts them.
+// A station agent comes first as a writer, because its summary counts the stations.
 static int writer_class_of(const struct register_entry *entry, unsigned traits)
 {
     if ((traits & TRAIT_PUBLISHES_STATIONS) != 0) {
@@ -133,7 +134,8 @@ int64_t agents_due_ns(const struct member_register *m, int agent_rank, int64_t s
     if (agent_rank == 0) {
         return MAX(since_ns, m->caught_up_ns);
     }
-    // An agent that is working through the same changes gets its time for each.
+    // The wait begins again at another agent's progress, so that agent gets its time for each
+    // change.
     const int64_t begin_ns = MAX(MAX(since_ns, m->caught_up_ns), m->peer_progress_ns);
     const int steps =
         MIN(agent_rank, FULL_RANKS) * RANK_GAPS * STEPS_PER_GAP + MAX(agent_rank - FULL_RANKS, 0);

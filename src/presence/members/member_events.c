@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
-// Publishes the changes that the topic lacks, and completes the events that other agents have
-// claimed (rules T5, T7 and T8).
+// Publishes the observed changes that the event topic lacks, and completes the event claims of
+// other agents (rules T5, T7 and T8).
 #include "member_parts.h"
 
 #include "base/util/hash.h"
 #include "base/util/time_units.h"
 
 enum {
-    BATCHES_PER_GAP = 2, // limits the messages of a group in which many members change
+    BATCHES_PER_GAP = 2, // this limits the messages of a group in which many members change
     ACK_POLLS_PER_GAP = 32,
-    TELL_BYTES_PER_EVENT = 32, // so a batch takes two or three messages
+    TELL_BYTES_PER_EVENT = 32, // the rows of a full batch then take two or three messages
 };
 
 uint64_t member_register_new_id(struct member_register *m)
@@ -62,7 +62,8 @@ static struct publication mark_sent(struct member_register *m, struct register_e
     return (struct publication){.key = entry->key, .count = topic.count + 1, .claim = topic.claim};
 }
 
-// The time and the reason are those of this agent's sighting, or else those of the row.
+// Publishes the row's event claim. The time and the reason are those of this agent's observed
+// change, or else those of the row.
 static void publish(struct member_register *m, const struct register_entry *entry,
                     const struct observed_change *change)
 {
@@ -123,7 +124,7 @@ static void acknowledge(struct member_register *m, const struct publication *eve
 
 // --- Batches -------------------------------------------------------------------------------------
 
-// The link reports one outcome for a whole batch. Rule R12: what has failed stays owed.
+// The link reports one outcome for a whole batch. Rule R12: what has failed stays pending.
 static void end_batch(struct member_register *m)
 {
     const int64_t now_ns = m->facts.now.ns;
@@ -142,14 +143,15 @@ static void end_batch(struct member_register *m)
     member_exchange_flush(m);
 }
 
+// One pass over the members, which fills a batch.
 struct round {
     int agent_rank;
-    int room; // for further events in this round
+    int room; // the number of further events that fit into this round
     int64_t next_ns;
 };
 
-// Returns when the claimant publishes. The broker's answer shows that the others have the claim,
-// and that this agent has their earlier rows.
+// Returns when this agent publishes its own event claim. The broker's acknowledgement shows that
+// the others have the claim, and that this agent has their earlier rows.
 static int64_t claimant_due_ns(const struct member_register *m, const struct register_entry *entry)
 {
     const int64_t due_ns = entry->member.claimed_ns + agents_gap_ns(m);
@@ -160,7 +162,8 @@ static int64_t claimant_due_ns(const struct member_register *m, const struct reg
     return due_ns;
 }
 
-// Takes the member's next step, if it is due. `change` is its oldest, or NULL if it has a claim.
+// Claims or publishes the member's next event, if that is due. `change` is the member's oldest
+// observed change, or NULL if it has only an event claim.
 static void advance(struct member_register *m, struct round *round, struct register_entry *entry,
                     const struct observed_change *change)
 {
@@ -189,7 +192,7 @@ static void advance(struct member_register *m, struct round *round, struct regis
     m->events.batch[m->events.count++] = mark_sent(m, entry);
 }
 
-// Drops the sightings that call for no event, as after an overflow.
+// Drops the observed changes that need no event, as after an overflow.
 static void prune_changes(struct member_register *m)
 {
     for (int i = 0; i < m->change_count;) {
@@ -262,7 +265,8 @@ int64_t member_events_run(struct member_register *m)
 
 // --- Stopping ------------------------------------------------------------------------------------
 
-// Rule T7: whether a stopping agent publishes the sighting, since the others may be stopping too.
+// Rule T7: whether a stopping agent publishes the observed change, since the others may be stopping
+// too.
 static bool must_publish_at_stop(const struct member_register *m,
                                  const struct register_entry *entry,
                                  const struct observed_change *change)
@@ -280,7 +284,7 @@ static bool must_publish_at_stop(const struct member_register *m,
     return is_self(m, entry) && !change->is_join && topic_ends_with(&entry->row.topic, true);
 }
 
-// The agent cannot wait for the broker, so its events stay claims that a successor completes.
+// The agent cannot wait for the broker, so its events stay event claims that a successor completes.
 static void publish_at_stop(struct member_register *m, struct register_entry *entry,
                             const struct observed_change *change)
 {
@@ -294,7 +298,7 @@ static void publish_at_stop(struct member_register *m, struct register_entry *en
     }
 }
 
-// Takes this agent's published claim as acknowledged.
+// Treats this agent's published event claim as acknowledged.
 static void presume_delivered(struct member_register *m, const struct register_entry *entry)
 {
     const struct topic_end *topic = &entry->row.topic;
@@ -322,7 +326,8 @@ void member_events_stop(struct member_register *m)
     if (!m->facts.is_connected || m->events.is_failing) {
         return;
     }
-    // A successor would repeat the events if the farewell overtook the rows, or if they got lost.
+    // A successor would repeat the events if this agent's `left` overtook the rows, or if the rows
+    // got lost.
     const bool is_doubtful = !m->facts.is_ordered || m->events.count > 0;
     if (is_doubtful && agents_has_peer(m, TRAIT_TOPIC)) {
         return;
@@ -335,10 +340,10 @@ void member_events_stop(struct member_register *m)
     }
     prune_changes(m);
     const int count = m->change_count;
-    m->change_count = 0; // so that no acknowledgement moves them
+    m->change_count = 0; // no acknowledgement may move the changes during the loop
     for (const struct observed_change *each = m->changes; each < m->changes + count; each++) {
         struct register_entry *entry = register_find_key(&m->names, each->key);
-        // A row has one claim, and the member's next event needs it.
+        // A row has room for one event claim, and the member's next event needs it.
         if (entry->row.topic.claim.is_join != each->is_join) {
             presume_delivered(m, entry);
         }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The messages with which agents keep their rows of members alike (rule T6).
+// The messages with which agents synchronize their rows of members (rule T6). A message is a header
+// followed by TLV (type, length, value) items.
 #include "member_parts.h"
 
 #include "base/util/byte_order.h"
@@ -13,12 +14,12 @@ enum {
     TRAITS_BYTES = 2,
     FLAGS_AT = PREFIX_BYTES + TRAITS_BYTES,
     HEADER_BYTES = FLAGS_AT + 1,
-    TLV_HEADER_BYTES = 2, // its type and its length
+    TLV_HEADER_BYTES = 2, // an item's type and length
     BUCKETS = 16,
     BUCKET_BYTES = 4,
     DIGEST_BYTES = BUCKETS * BUCKET_BYTES,
-    CATCH_UP_GAPS = 3, // for the question, and for the response of the first agent or the second
-    RESET_GAPS = 2,
+    CATCH_UP_GAPS = 3, // the time for a digest request, and the first or second agent's response
+    RESET_GAPS = 2,    // the interval of digests after a reset
     MESSAGES_PER_GAP = 8,
     MESSAGES_AT_STOP = 8,
 };
@@ -71,7 +72,7 @@ static void make_digest(const struct member_register *m, uint8_t digest[DIGEST_B
     }
 }
 
-// The interval doubles as in Trickle (RFC 6206), but the rank replaces the random delay.
+// The interval doubles as in Trickle (RFC 6206), but the agent rank replaces the random delay.
 static void postpone_digest(struct member_register *m)
 {
     m->exchange.interval_ns = MIN(2 * m->exchange.interval_ns, INTERVAL_MAX_NS);
@@ -84,7 +85,7 @@ static void postpone_digest(struct member_register *m)
 void member_exchange_interrupt(struct member_register *m)
 {
     m->caught_up_ns = m->facts.now.ns + CATCH_UP_GAPS * agents_gap_ns(m);
-    // The others first see this agent join. The question has its traits.
+    // The others first see this agent join. The digest request has its traits.
     m->exchange.interval_ns = m->facts.gap_ns / 2;
     m->exchange.digest_ns = m->facts.now.ns + m->exchange.interval_ns;
     m->exchange.traits = 0;
@@ -126,7 +127,8 @@ static void on_digest(struct member_register *m, const uint8_t *other, bool is_r
         }
     } else {
         share_differences(m, own, other);
-        // The answer lets the asker find the rows that this agent lacks. It gets none in turn.
+        // The response lets the requester find the rows that this agent lacks. A response gets no
+        // response in turn.
         m->exchange.is_response_pending |= is_request;
     }
     if (m->exchange.is_response_pending) {
@@ -157,7 +159,7 @@ static void on_row(struct member_register *m, const uint8_t *bytes, size_t len)
     rows_take(m, &wire);
 }
 
-// An agent that catches up waits for the rest, and so do those that owe the same rows.
+// An agent that catches up waits for the rest, and so do those with the same pending rows.
 static void await_more(struct member_register *m)
 {
     const int64_t now_ns = m->facts.now.ns;
@@ -200,7 +202,7 @@ void member_exchange_receive(struct member_register *m, const char *sender, cons
 
 // --- Sending -------------------------------------------------------------------------------------
 
-// Returns false if the record does not fit. The first one always does.
+// Returns false if the item does not fit. The first item of a message always does.
 static bool add_tlv(const struct member_register *m, struct member_tell *message,
                     enum tlv_type type, const uint8_t *bytes, size_t len)
 {

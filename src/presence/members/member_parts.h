@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What the files of this folder share. Each calls only those that stand above it here, and
-// member_register.c calls them all.
+// What the files of this folder share. Each file calls only those that are listed before it here,
+// and member_register.c calls them all.
 #ifndef PRESENCE_MEMBERS_MEMBER_PARTS_H
 #define PRESENCE_MEMBERS_MEMBER_PARTS_H
 
@@ -15,7 +15,7 @@ static inline bool is_self(const struct member_register *m, const struct registe
     return strcmp(entry->name, m->facts.self) == 0;
 }
 
-// Whether the name counts as joined only until its deadline.
+// Whether the member is joined but not present, so that it leaves at its deadline.
 static inline bool is_leave_pending(const struct register_entry *entry)
 {
     return name_is_joined(entry->observed.state) && !entry->observed.is_present;
@@ -39,25 +39,25 @@ bool agents_has_unheard_publisher(const struct member_register *m);
 // Brings `agent_rank` up to date.
 void agents_update_rank(struct member_register *m);
 
-// The gap in which an agent measures its waits for others. It grows with the group.
+// Returns the unit of an agent's waits for the others: a gap, which is multiplied in a large group.
 int64_t agents_gap_ns(const struct member_register *m);
 
-// Returns when an agent of that rank acts on what it has known since `since_ns`.
+// Returns when an agent with that agent rank acts on what it has known since `since_ns`.
 int64_t agents_due_ns(const struct member_register *m, int agent_rank, int64_t since_ns);
 
-// How long this agent leaves a response to those that rank before it.
+// Returns how long this agent delays a response, so that the agents before it can respond first.
 int64_t agents_response_ns(const struct member_register *m);
 
 // --- member_absence.c ---
 
-// Adds the submitted change, if there is one, to the absences of the entry's row.
+// Begins or ends an absence in the entry's row for the change of rows_submit(), if there is one.
 void member_absence_note(const struct member_register *m, struct register_entry *entry);
 
 // Sets the absences of `row`, which has the merged state of the entry's row and `other`.
 void member_absence_merge(const struct member_register *m, const struct register_entry *entry,
                           const struct register_row *other, struct register_row *row);
 
-// Whether the sender of `other` would learn from `row`, which has the same state.
+// Whether `row`, which has the same state as `other`, knows more about the absences.
 bool member_absence_is_news(const struct register_row *row, const struct register_row *other);
 
 // --- member_rows.c ---
@@ -67,30 +67,34 @@ void rows_set_topic(struct member_register *m, struct register_entry *entry,
                     struct topic_end topic);
 void rows_set_traits(struct member_register *m, struct register_entry *entry, unsigned traits);
 
-// Owes the row to the other agents, unless `entry` is NULL, and sends what is owed after `wait_ns`.
+// Marks the row as pending for the other agents, unless `entry` is NULL. All pending rows are sent
+// after `wait_ns`.
 void rows_share(struct member_register *m, const struct register_entry *entry, int64_t wait_ns);
 
-// Returns the entry of a name that another agent has told of, or NULL if there is no room.
+// Returns the entry of a name from another agent's message, or NULL if there is no room.
 struct register_entry *rows_admit(struct member_register *m, const char *name);
 
 // Merges the row of another agent.
 void rows_take(struct member_register *m, const struct wire_row *wire);
 
-// Notes that the observation has changed, unless the row and the topic will have it anyway.
+// Notes that the observation has changed, unless the row and the event topic will have the change
+// anyway.
 void rows_submit(struct member_register *m, struct register_entry *entry, enum name_reason reason);
+// Whether the row and the event topic will match the observation once the noted changes are made.
 bool rows_will_agree(const struct member_register *m, const struct register_entry *entry);
 
-// Makes a submitted change the state of the row, if there is one.
+// Writes the change of rows_submit() into the row, if there is one.
 void rows_adopt(struct member_register *m, struct register_entry *entry);
 
 // Removes an offline name on all agents. Returns false if it is not offline.
 bool rows_forget(struct member_register *m, struct register_entry *entry);
 
-// Returns the position of the member's oldest sighting, or -1.
+// Returns the position of the member's oldest observed change, or -1.
 int changes_find(const struct member_register *m, uint64_t key);
 void changes_remove(struct member_register *m, int position);
 
-// Whether the topic's last event stands for the sighting, if that is the member's oldest.
+// Whether the last event on the topic covers the observed change, which then needs no event of its
+// own. The change must be the member's oldest.
 bool changes_is_covered(const struct register_entry *entry, const struct observed_change *change);
 
 // --- member_exchange.c ---
@@ -98,13 +102,13 @@ bool changes_is_covered(const struct register_entry *entry, const struct observe
 void member_exchange_receive(struct member_register *m, const char *sender, const uint8_t *message,
                              size_t len);
 
-// This agent may have missed rows.
+// Requests the other agents' rows after an interruption, since this agent may have missed some.
 void member_exchange_interrupt(struct member_register *m);
 
-// Another agent may have missed rows.
+// Sends the next digest soon, since another agent may have missed rows.
 void member_exchange_reset_interval(struct member_register *m);
 
-// Sends the rows with PENDING_ROW, and the notices.
+// Sends the rows with PENDING_ROW.
 void member_exchange_flush(struct member_register *m);
 
 int64_t member_exchange_run(struct member_register *m); // returns when to call it again
@@ -112,10 +116,10 @@ void member_exchange_stop(struct member_register *m);
 
 // --- member_events.c ---
 
-// The broker may have lost the open batch.
+// Forgets the open batch after an interruption, since the broker may have lost it.
 void member_events_interrupt(struct member_register *m);
 
-// Rule T8: doubts that the topic has the join of a present member, unless that is confirmed.
+// Rule T8: marks a present member's join as in doubt, unless its row is confirmed.
 void member_events_doubt_join(struct member_register *m, struct register_entry *entry);
 
 int64_t member_events_run(struct member_register *m); // returns when to call it again

@@ -5,10 +5,11 @@
 #include "presence/state_topics.h"
 
 enum {
-    EARLY_GAPS = 8, // how much sooner another agent may see the same change
+    EARLY_GAPS = 8, // another agent may observe the same change this much sooner
     ACK_POLL_MS = 2,
 };
 
+// Whether a message has caused the leave, as opposed to silence: the member's `left`, or its will.
 static bool is_reported(enum name_reason reason)
 {
     return reason == NAME_LEFT || reason == NAME_LOST;
@@ -47,7 +48,8 @@ static void decide_leave(struct member_register *m, struct register_entry *entry
 {
     entry->observed.state = NAME_OFFLINE;
     entry->observed.deadline_ns = REGISTER_NEVER;
-    // Another agent has seen what happened while this one was away.
+    // Another agent has observed the leave during this one's interruption, so the row has the
+    // better reason.
     if (entry->member.is_unheard && entry->member.changed_ns == 0 && has_left_by_row(entry)) {
         entry->observed.reason = entry->row.reason;
     }
@@ -58,7 +60,8 @@ static void decide_leave(struct member_register *m, struct register_entry *entry
 static void on_join(struct member_register *m, const struct member_input *in)
 {
     struct register_entry *entry = register_find(&m->names, in->name);
-    // A return shows that the broker has outlived the will, just as an answer would.
+    // A return shows that the broker has outlived the will, just as an acknowledgement would (rule
+    // R2).
     if (entry != NULL && is_leave_pending(entry) && is_reported(entry->observed.reason)) {
         if (m->is_hearing && entry->observed.deadline_ns <= m->facts.now.ns) {
             decide_leave(m, entry);
@@ -69,7 +72,7 @@ static void on_join(struct member_register *m, const struct member_input *in)
         m->has_overflowed = true;
         return;
     }
-    // An agent that was out of reach may not have noticed that.
+    // A returning agent may not have noticed that it was cut off, and so may not request the rows.
     if ((entry->row.traits & TRAIT_ROWS) != 0 && entry->observed.state == NAME_OFFLINE) {
         member_exchange_reset_interval(m);
     }
@@ -88,7 +91,8 @@ static void on_join(struct member_register *m, const struct member_input *in)
     }
 }
 
-// The leave stays one event, and review_reason() corrects the row.
+// A member's own `left` may arrive after it has expired. The leave stays one event, and
+// review_reason() corrects the row.
 static void on_late_left(struct member_register *m, struct register_entry *entry)
 {
     entry->observed.reason = entry->member.reason = NAME_LEFT;
@@ -115,11 +119,13 @@ static void on_leave(struct member_register *m, struct register_entry *entry,
     }
     observed->is_present = false;
     observed->reason = reason;
-    // Even under `leave-after`, an agent loses its rank as soon as the broker has answered.
+    // Even under `leave-after`, an agent loses its agent rank as soon as the broker has
+    // acknowledged a request.
     if (reason != NAME_LEFT && entry->row.traits != 0) {
         entry->member.left_ns = m->facts.now.ns;
         m->ops->request_ack(m->names.context);
-        // Rule T8: it may have been the first, and the row of its last event may be lost.
+        // Rule T8: the lost agent may have been the first, and the row of its last event may be
+        // lost.
         const bool was_before = strcmp(entry->name, m->facts.self) < 0;
         if (!m->facts.is_ordered && was_before && (entry->row.traits & TRAIT_TOPIC) != 0) {
             end_confirmation(m);
@@ -134,7 +140,7 @@ static void on_leave(struct member_register *m, struct register_entry *entry,
         return;
     }
     entry->member.is_unheard = false;
-    // A member's own word needs no proof.
+    // Rule R2: a member's own `left` needs no acknowledgement from the broker.
     if (reason == NAME_LEFT) {
         observed->seen_ms = m->facts.now.ms;
         if (m->facts.leave_after_ns == 0) {
@@ -164,7 +170,7 @@ static void on_status(struct member_register *m, struct register_entry *entry,
     struct observation *observed = &entry->observed;
     const struct register_time now = m->facts.now;
     if (!observed->is_present) {
-        // A member list may show that the name is away, although it has never joined here.
+        // A member list may show that the name is asleep, although it has never joined here.
         observed->deadline_ns = MAX(observed->deadline_ns, in->back_by_ns);
         return;
     }
@@ -231,7 +237,8 @@ static void check_hearing(struct member_register *m)
         m->names.heard_ns = MAX(m->names.heard_ns, m->facts.acked_request_ns);
         return;
     }
-    // The outage has begun with the last answer, which may be long before the link went down.
+    // The outage has begun with the broker's last acknowledgement, which may be long before the
+    // link went down.
     const int64_t outage_ns = now_ns - m->names.heard_ns;
     m->names.heard_ns = now_ns;
     m->is_hearing = true;
@@ -250,7 +257,8 @@ void member_register_hold_states(struct member_register *m)
     state_topics_hold_members(&m->names, may_return, m->facts.has_topic);
 }
 
-// Takes an unknown name in the broker's records as online, so that a dead one gets its leave.
+// Takes an unknown name in the broker's presence records as online, so that a dead one gets its
+// leave.
 static void on_presence_record(struct member_register *m, const char *name)
 {
     struct register_entry *entry = register_add(&m->names, name);
@@ -263,8 +271,8 @@ static void on_presence_record(struct member_register *m, const char *name)
         grant_grace(m, entry, 0);
         return;
     }
-    // The link drops the records of the dead. One that outlasts the timeout belongs to a node that
-    // only listens, and so has never joined.
+    // The link deletes the presence records of dead nodes. A presence record that outlasts the
+    // timeout belongs to a node that only listens, and so has never joined.
     bool is_presumed = entry->row.state == NAME_UNKNOWN && !entry->member.has_emitted_join;
     int64_t soon_ns = m->facts.now.ns + REGISTER_STALL_GAPS * m->facts.gap_ns;
     if (is_presumed && is_leave_pending(entry)) {
@@ -272,7 +280,7 @@ static void on_presence_record(struct member_register *m, const char *name)
     }
 }
 
-// Rule T8: an agent that is absent now may have run, and reported this agent's crash, since this
+// Rule T8: an agent that is unheard now may have run, and reported this agent's crash, since this
 // agent last saw it.
 static void end_start(struct member_register *m)
 {
@@ -286,8 +294,8 @@ static void end_start(struct member_register *m)
     }
 }
 
-// Rule T8: the rows lack nothing once each agent that could publish has shown itself, or has left.
-// Without files, one that has shown itself may have restarted, and forgotten its events.
+// Rule T8: the rows lack nothing once each agent that could publish was heard, or has left. Without
+// files, an agent that was heard may have restarted, and forgotten its events.
 static bool has_complete_rows(const struct member_register *m)
 {
     FOR_ENTRIES (entry, &m->names) {
@@ -300,12 +308,12 @@ static bool has_complete_rows(const struct member_register *m)
 
 // --- The timer -----------------------------------------------------------------------------------
 
-// A leave counts only once the broker has answered a request that was sent after it. Returns when
-// to look again.
+// Rule R2: a leave counts only once the broker has acknowledged a request that was sent after it.
+// Returns when to look again.
 static int64_t review_pending_leave(struct member_register *m, struct register_entry *entry)
 {
     const int64_t now_ns = m->facts.now.ns, deadline_ns = entry->observed.deadline_ns;
-    // Stop waiting for a silent member whose leave another agent has published.
+    // A silent member leaves at once if another agent has published its leave.
     bool has_left = has_left_by_row(entry);
     if (m->facts.has_topic) {
         has_left = entry->member.is_confirmed && topic_ends_with(&entry->row.topic, false);
@@ -328,7 +336,7 @@ static int64_t review_pending_leave(struct member_register *m, struct register_e
     return now_ns + ACK_POLL_MS * NS_PER_MS + (now_ns - deadline_ns) / EARLY_GAPS;
 }
 
-// A member that only another agent's row has is timed like one from the file.
+// A member that only another agent's row has gets a grace period, like one from a stored row.
 static void presume_row(struct member_register *m, struct register_entry *entry)
 {
     entry->observed = (struct observation){.deadline_ns = REGISTER_NEVER,
@@ -376,17 +384,17 @@ static void review_difference(struct member_register *m, struct register_entry *
     } else if (is_unseen) {
         presume_row(m, entry);
     } else if (!is_joined) {
-        // Contradict a join only once the member has had the time to show itself.
+        // A join is contradicted only once the member has had a timeout in which to be heard.
         if (age_ns >= m->facts.timeout_ns + entry->row.for_s * NS_PER_S) {
             rows_submit(m, entry, correction_reason(entry));
         }
     } else if (is_self(m, entry) || entry->member.heard_ns > entry->member.differs_ns + gap_ns) {
-        // Contradict a leave only for a member that has been heard since.
+        // A leave is contradicted only if the member was heard afterwards.
         submit(m, entry);
     }
 }
 
-// Rule T1: a member's own word corrects the reason of an agent that has missed it.
+// Rule T1: a member's own `left` corrects the reason of an agent that has missed it.
 static void review_reason(struct member_register *m, struct register_entry *entry)
 {
     const struct observation *observed = &entry->observed;
@@ -408,7 +416,8 @@ static void review_reason(struct member_register *m, struct register_entry *entr
     rows_share(m, entry, agents_response_ns(m));
 }
 
-// Rule T1: the agents change the state in the order of their ranks. Returns when to look again.
+// Rule T1: the agents change the state in the order of their agent ranks. Returns when to look
+// again.
 static int64_t review_change(struct member_register *m, struct register_entry *entry)
 {
     if (entry->member.changed_ns == 0) {
@@ -423,8 +432,9 @@ static int64_t review_change(struct member_register *m, struct register_entry *e
     return REGISTER_NEVER;
 }
 
-// Rule R9. A caller that keeps no missing names needs no mark either. The serial stays, because
-// another agent may keep the name for longer.
+// Rule R9: drops the names that have been offline for the time `forget`. A caller that keeps no
+// missing names needs no tombstone either. The serial stays, because another agent may keep the
+// name for longer.
 static void drop_old(struct member_register *m)
 {
     struct name_register *names = &m->names;
@@ -466,7 +476,7 @@ static int64_t on_timer(struct member_register *m)
             end_start(m);
         }
         m->is_complete |= has_complete_rows(m);
-        drop_old(m); // by now it is known who clears the state topics
+        drop_old(m); // the writer that clears the state topics is known by now
     }
     agents_update_rank(m);
     FOR_ENTRIES (entry, &m->names) {
@@ -530,7 +540,8 @@ static void on_forget(struct member_register *m, struct register_entry *entry)
     }
 }
 
-// A row of those releases has a serial of its own agent, and only the time of the last event.
+// A row of a release up to 0.7.0 has a serial that only its own agent has counted, and only the
+// time of the last event.
 void member_register_resume(struct member_register *m)
 {
     FOR_ENTRIES (entry, &m->names) {

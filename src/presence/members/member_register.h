@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The members in the register (doc/protocol/presence.md, "The register" and "Members"). The
-// engine's joins and leaves are prompt, because roles depend on them, and so may rest on an outage
-// of the broker or of this agent. This state machine passes on only those that a subscriber can
-// trust, keeps the agents' rows alike, and publishes what the topic lacks.
+// engine's joins and leaves are prompt, because roles depend on them, and so may be caused by an
+// outage of the broker or of this agent. This state machine passes on only those that a subscriber
+// can trust, synchronizes the agents' rows, and publishes what the event topic lacks.
 #ifndef PRESENCE_MEMBERS_MEMBER_REGISTER_H
 #define PRESENCE_MEMBERS_MEMBER_REGISTER_H
 
@@ -10,12 +10,13 @@
 
 enum { OBSERVED_CHANGES_MAX = 1024, MEMBER_BATCH_MAX = 64, MEMBER_TELL_MAX_BYTES = 2048 };
 
+// A join or leave, as it is emitted or published.
 struct change {
     char member[REGISTER_NAME_BYTES];
     enum name_reason reason;
     bool is_join;
     struct register_time time;
-    uint64_t id; // even; only for publish()
+    uint64_t id; // the event's identifier, which is even; only publish() gets it
 };
 
 // The agent's situation, which the caller brings up to date before each step.
@@ -23,38 +24,41 @@ struct member_facts {
     struct register_time now;
     int64_t gap_ns;
     const char *self;
-    int members;       // other than this agent
-    size_t tell_max;   // the largest application message
-    unsigned traits;   // of enum agent_trait: the stations, and the topics that it can write now
-    bool is_linked;    // to the group
+    int members;     // the number of members other than this agent
+    size_t tell_max; // the size of the largest `tell`
+    // The bits of enum agent_trait for stations, and for the retained topics that are writable now.
+    unsigned traits;
+    bool is_linked;    // this agent is connected to the group
     bool is_ordered;   // the group's transport is the broker, which loses no `tell` unnoticed
-    bool is_observer;  // a message would make this agent a member, so it sends none
+    bool is_observer;  // this agent only listens; a message would make it a member
     bool is_stored;    // the rows outlast a restart
-    bool has_topic;    // false: only local events are wanted
-    bool is_connected; // to the topic's broker
+    bool has_topic;    // this agent publishes on an event topic, besides emitting local events
+    bool is_connected; // this agent is connected to the broker of the event topic
     bool is_acked;     // the broker has acknowledged all published changes
-    bool has_failed;   // it has refused or dropped one of them
-    int64_t acked_request_ns; // the send time of the last answered request; now, if none is needed
-    int64_t timeout_ns;       // in which a living member reconnects and shows itself
+    bool has_failed;   // the broker has refused or dropped a published change
+    // Rule R2: the send time of the last acknowledged request; now, if none is needed.
+    int64_t acked_request_ns;
+    int64_t timeout_ns; // a living member reconnects and is heard within this time
     int64_t leave_after_ns, forget_ns;
 };
 
-// They get the context of the register.
+// The callbacks get the context of the register.
 struct member_register_ops {
     // Reports a join or leave to this agent's own hooks and readers.
     void (*emit)(void *context, const struct change *change);
-    // Sends a request whose answer raises `acked_request_ns`.
+    // Sends a request to the broker, whose acknowledgement raises `acked_request_ns`.
     void (*request_ack)(void *context);
     // An observer needs no tell(), and an agent without a topic no publish().
     void (*tell)(void *context, const uint8_t *message, size_t len);
     void (*publish)(void *context, const struct change *change);
 };
 
-// A change that this agent has seen, and that the topic lacks.
+// A join or leave that this agent has observed, and that the event topic lacks (rule T5).
 struct observed_change {
     uint64_t key;
     struct register_time time;
-    int64_t outlived_ms; // the time of a leave after which the member was still heard; or 0
+    // The time of a published leave after which the member was still heard; or 0.
+    int64_t outlived_ms;
     enum name_reason reason;
     bool is_join;
 };
@@ -71,34 +75,34 @@ struct member_register {
     const struct member_register_ops *ops;
     struct member_facts facts;
     uint64_t seed;
-    bool is_list_outdated; // the members have changed; the caller resets it
-    bool has_overflowed;   // a change was dropped; the caller resets it
+    bool is_list_outdated; // the topic `members` must be written again; the caller resets this
+    bool has_overflowed;   // a change was dropped for lack of room; the caller resets this
 
-    int64_t stepped_ns;   // the last step with a link; 0: none
-    int64_t requested_ns; // when prove() was last called
+    int64_t stepped_ns;   // the time of the last step with a link; 0: none
+    int64_t requested_ns; // when request_ack() was last called
     int64_t resumed_ns;   // the end of the last interruption
-    int64_t settled_ns;   // the end of the timeout after that
-    int64_t caught_up_ns; // until then, other agents may have rows that this one has missed
-    int64_t
-        peer_progress_ns; // when another agent's row last brought a change that this one has seen
-    int agent_rank;       // at the last timer
-    bool is_hearing;
+    int64_t settled_ns;   // the end of the first timeout after the last interruption
+    int64_t caught_up_ns; // until this time, other agents may have rows that this one has missed
+    // When another agent's row last brought a change that this one has observed.
+    int64_t peer_progress_ns;
+    int agent_rank;   // this agent's place in the order of rule T4, as of the last timer
+    bool is_hearing;  // the link is up, and its last interruption is handled
     bool is_complete; // the rows lack nothing from the last interruption
     bool is_starting; // no timeout has passed since the start
 
     struct {
-        int64_t digest_ns, interval_ns;
-        int64_t share_ns;         // when this agent sends the rows that it owes; 0: it owes none
-        int64_t sent_ns;          // its last such message
-        unsigned traits;          // that the other agents have; 0: not known
-        bool is_response_pending; // to a digest
+        int64_t digest_ns, interval_ns; // when the next digest is due, and the interval of digests
+        int64_t share_ns;         // when this agent sends its pending rows; 0: none is pending
+        int64_t sent_ns;          // when this agent last sent such rows or its traits
+        unsigned traits;          // this agent's traits as the other agents know them; 0: not known
+        bool is_response_pending; // another agent's digest awaits this agent's digest as a response
     } exchange;
 
     struct {
         struct pace pace;
         int64_t pause_ns; // no batch begins before this time
         bool is_failing;  // the last batch has failed
-        int count;        // of the open batch
+        int count;        // the number of events in the open batch
         struct publication {
             uint64_t key;
             uint32_t count;
@@ -111,13 +115,13 @@ struct member_register {
 };
 
 enum member_input_type {
-    MEMBER_INPUT_TIMER,           // the deadline has passed; an early timer is harmless
-    MEMBER_INPUT_JOIN,            // of the engine, or of this agent; fields: name, reason
-    MEMBER_INPUT_LEAVE,           // fields: name, reason; NAME_LEFT may follow another reason
-    MEMBER_INPUT_STATUS,          // of a member of the engine; fields: name, heard_ns, back_by_ns
+    MEMBER_INPUT_TIMER,  // the deadline has passed; an early timer is harmless
+    MEMBER_INPUT_JOIN,   // a join from the engine, or this agent's own; fields: name, reason
+    MEMBER_INPUT_LEAVE,  // fields: name, reason; NAME_LEFT may follow another reason
+    MEMBER_INPUT_STATUS, // when a member was last heard; fields: name, heard_ns, back_by_ns
     MEMBER_INPUT_PRESENCE_RECORD, // the broker has a presence record; field: name
     MEMBER_INPUT_STATION, // the name is a station's, and has no events as a member; field: name
-    MEMBER_INPUT_FORGET,  // on all agents; ignored unless the name is offline; field: name
+    MEMBER_INPUT_FORGET,  // all agents forget the name, if it is offline; field: name
     MEMBER_INPUT_TELL,    // any application message; fields: name, message, len
     MEMBER_INPUT_OUTAGE,  // a connection to the broker was lost, or has returned
     MEMBER_INPUT_STOP,    // this agent leaves the group; the last input; field: back_by_ns
@@ -128,14 +132,14 @@ struct member_input {
     const char *name;
     enum name_reason reason;
     int64_t heard_ns;
-    int64_t back_by_ns; // the end of an announced absence that has begun; 0: none
+    int64_t back_by_ns; // the end of a sleep that the member has begun; 0: none
     const uint8_t *message;
     size_t len;
 };
 
 // Returns `timeout_ns` of the facts. A member either is connected already and must be found, or
-// reconnects and then shows itself. The two times therefore overlap, and half of the shorter one is
-// the margin.
+// reconnects and is then heard. The two times therefore overlap, and half of the shorter one is the
+// margin.
 static inline int64_t member_register_timeout_ns(int64_t retry_ns, int64_t discovery_ns)
 {
     return retry_ns > discovery_ns ? retry_ns + discovery_ns / 2 : discovery_ns + retry_ns / 2;
@@ -149,7 +153,7 @@ void member_register_resume(struct member_register *m);
 // a gap.
 int64_t member_register_step(struct member_register *m, const struct member_input *input);
 
-// Notes what a member's announcement says.
+// Notes whether the member's announcement says that it is an agent.
 void member_register_set_actord(struct member_register *m, struct register_entry *entry,
                                 bool is_actord);
 
@@ -168,7 +172,7 @@ static inline bool member_register_awaits_broker(const struct member_register *m
     return m->events.count > 0;
 }
 
-// Whether the topic lacks changes that this agent has seen.
+// Whether the event topic lacks changes that this agent has observed.
 static inline bool member_register_has_unpublished(const struct member_register *m)
 {
     return m->change_count > 0;

@@ -35,7 +35,7 @@ static int64_t order_of(const struct topic_end *topic)
     return 2 * topic->made_ms + topic->is_join;
 }
 
-// A claim that has been published wins, so that its event keeps its identifier.
+// Rule T2: an event claim that has been published wins, so that its event keeps its identifier.
 static struct event_claim merge_claims(struct event_claim a, struct event_claim b)
 {
     if (a.id == b.id) {
@@ -49,7 +49,8 @@ static struct event_claim merge_claims(struct event_claim a, struct event_claim 
     return a.id > b.id ? a : b;
 }
 
-// Returns the last time at which this side may have published the opposite of `is_join`, or 0.
+// Returns the last time at which the agents behind `topic` may have published the opposite of
+// `is_join`, or 0.
 static int64_t opposite_ms(const struct topic_end *topic, bool is_join)
 {
     int64_t last_ms = 0;
@@ -96,7 +97,8 @@ struct topic_end topic_acknowledge(const struct topic_end *topic, const struct e
 
 // --- The state -----------------------------------------------------------------------------------
 
-// Sleeping, and dropping a name after the time `forget`, are local and keep the order.
+// Returns a number by which the later of two states is the greater. Sleeping, and dropping a name
+// after the time `forget`, are local and leave this number unchanged.
 static uint64_t state_order_of(const struct register_row *row)
 {
     if (row->state == NAME_UNKNOWN) {
@@ -106,6 +108,7 @@ static uint64_t state_order_of(const struct register_row *row)
     return (uint64_t)row->serial * (NAME_REASONS + 1) + kind;
 }
 
+// Returns how much the row knows about a leave: 2 for a removal, 1 for an orderly end, or else 0.
 static int leave_detail_of(const struct register_row *row)
 {
     if (row->state == NAME_FORGOTTEN) {
@@ -122,7 +125,7 @@ static bool knows_less(const struct register_row *later, const struct register_r
     if (later->state != NAME_OFFLINE || leave_detail_of(earlier) <= leave_detail_of(later)) {
         return false;
     }
-    // A join lies between the two.
+    // A join lies between the two rows, so they are different absences.
     if (earlier->serial <= later->expired_serial || earlier->serial == later->serial) {
         return false;
     }

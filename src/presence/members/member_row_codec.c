@@ -10,7 +10,8 @@
 // The numbers of an absence. Its kind is twice the reason, plus 1 while it lasts.
 enum { ABSENCE_KIND, ABSENCE_LEFT_MS, ABSENCE_JOINED_MS, ABSENCE_MISSING_MS, ABSENCE_NUMBERS };
 
-// The order of the numbers. Those of the claim or of an absence are left out if there is none.
+// The order of the numbers. Those of the event claim or of an absence are left out if there is
+// none.
 enum {
     STATE,
     REASON,
@@ -19,7 +20,7 @@ enum {
     FOR_S,
     AGE_S,
     COUNT,
-    SERIAL, // each further time is XORed with this one, which makes it short
+    SERIAL, // each further time is XORed with the serial, which makes it short
     ENDS_MS,
     SINCE_MS,
     SEEN_MS,
@@ -40,10 +41,10 @@ enum {
     HAS_CLAIM = 16,
     CLAIMS_JOIN = 32,
     IS_CLAIM_FRESH = 64,
-    HAS_ABSENCE = 128, // and the next bit for the older one
+    HAS_ABSENCE = 128, // the row has its last absence; the next bit stands for the one before
 };
 
-// Later times must remain for the successors of a row.
+// The limit leaves room for the later times of the rows that will replace this one.
 #define WIRE_TIME_MAX_MS ((uint64_t)REGISTER_TIME_MAX_MS / 2)
 
 // A number of 32 bits takes 5 bytes, a time or a serial 8, and the identifier 10.
@@ -62,7 +63,7 @@ static bool is_sent(const uint64_t numbers[NUMBERS], int index)
 static uint64_t mask_of(const uint64_t numbers[NUMBERS], int index)
 {
     if (index == ENDS_MS && name_is_joined((enum name_state)numbers[STATE])) {
-        return 0; // it is zero
+        return 0; // a joined row has 0 here, which is short without a mask
     }
     if (index < ABSENCES) {
         return index > SERIAL && index < CLAIM_ID ? numbers[SERIAL] : 0;

@@ -5,7 +5,7 @@
 #include "base/util/time_units.h"
 #include "presence/row_absences.h"
 
-// --- Changes that the topic lacks ----------------------------------------------------------------
+// --- Observed changes that the event topic lacks -------------------------------------------------
 
 int changes_find(const struct member_register *m, uint64_t key)
 {
@@ -30,11 +30,11 @@ bool changes_is_covered(const struct register_entry *entry, const struct observe
     if (!topic_ends_with(topic, change->is_join)) {
         return false;
     }
-    // The member has outlived that leave, and the row of its join may be lost.
+    // The member was heard after the topic's leave, and the row of its join may be lost.
     if (change->outlived_ms == topic->made_ms) {
         return false;
     }
-    // The opposite event was claimed before the sighting.
+    // The opposite event was claimed before the change was observed.
     if (topic->claim.id != 0 && topic->claim.is_join != change->is_join) {
         if (topic->claim.made_ms <= change->time.ms) {
             return false;
@@ -43,7 +43,7 @@ bool changes_is_covered(const struct register_entry *entry, const struct observe
     if (entry->member.is_confirmed) {
         return true;
     }
-    // Rule T8: a member that was there after the interruption may have got a join during it.
+    // Rule T8: a member that was heard after the interruption may have got a join during it.
     if (!change->is_join && !entry->member.is_unheard) {
         return false;
     }
@@ -51,7 +51,7 @@ bool changes_is_covered(const struct register_entry *entry, const struct observe
     return entry->member.has_stored_events;
 }
 
-// Rule T5: this agent has lost the rows of some events, which stand for its oldest sightings.
+// Rule T5: this agent has lost the rows of some events, which cover its oldest observed changes.
 static void cover_lost_events(struct member_register *m, const struct register_entry *entry,
                               const struct topic_end *topic)
 {
@@ -86,7 +86,7 @@ static bool changes_state_topic(const struct register_row *old, const struct reg
     if (old->state != row->state || old->since_ms != row->since_ms) {
         return true;
     }
-    // A state waits for its event.
+    // A state topic waits for its event, so the event makes it pending too.
     return old->reason != row->reason || old->topic.is_join != row->topic.is_join;
 }
 
@@ -104,7 +104,7 @@ void rows_set(struct member_register *m, struct register_entry *entry, struct re
         entry->member.claimed_ns = m->facts.now.ns;
         entry->member.is_claim_own = entry->member.is_claim_fresh = false;
     }
-    // Rule T5: an event stands for the oldest sighting, if that is of its kind.
+    // Rule T5: an event covers the oldest observed change, if that is of its kind.
     const int at = changes_find(m, entry->key);
     if (at >= 0 && changes_is_covered(entry, &m->changes[at])) {
         changes_remove(m, at);
@@ -178,7 +178,7 @@ void rows_submit(struct member_register *m, struct register_entry *entry, enum n
     const bool is_join = name_is_joined(entry->observed.state);
     entry->member.differs_ns = 0;
     if (entry->member.changed_ns != 0 || !has_state(&entry->row, is_join)) {
-        member_absence_note(m, entry); // the state will lack the change that this one replaces
+        member_absence_note(m, entry); // the row's state will skip the replaced change
         entry->member.changed_ns = m->facts.now.ns;
         entry->member.reason = reason;
     }
@@ -218,7 +218,8 @@ void rows_adopt(struct member_register *m, struct register_entry *entry)
     row.since_ms = MAX(now.ms - (now.ns - entry->member.changed_ns) / NS_PER_MS, 0);
     row.seen_ms = observed->seen_ms;
     row.for_s = observed->state == NAME_ASLEEP ? observed->for_s : 0;
-    // Rule T8: the last publishing agent reports its own stop, and the row of that may be lost.
+    // Rule T8: the last publishing agent reports its own stop, and the row of that leave may be
+    // lost.
     if (!m->facts.has_topic && row.reason == NAME_LEFT && (row.traits & TRAIT_TOPIC) != 0) {
         row.topic.is_doubted |= row.topic.is_join && !agents_has_peer(m, TRAIT_TOPIC);
     }
@@ -272,7 +273,8 @@ static struct register_row merged(const struct member_register *m,
                                   const struct register_entry *entry, const struct wire_row *wire)
 {
     struct register_row own = entry->row, other = wire->row;
-    // The claimant may have published its event, and failed before it could say so.
+    // The agent that made the event claim may have published the event, and failed before it could
+    // send the row.
     if (!entry->member.is_claim_own && own.topic.made_ms < other.topic.made_ms) {
         own.topic.claim.sent_ms = MAX(own.topic.claim.sent_ms, own.topic.claim.made_ms);
     }
@@ -288,7 +290,7 @@ static struct register_row merged(const struct member_register *m,
     return row;
 }
 
-// What follows from a new state for this agent's own knowledge of the member.
+// Updates this agent's own knowledge of the member after another agent has changed the row's state.
 static void follow_state(struct member_register *m, struct register_entry *entry, uint32_t age_s)
 {
     const struct register_row *row = &entry->row;
@@ -307,7 +309,7 @@ static void follow_state(struct member_register *m, struct register_entry *entry
     }
 }
 
-// Hearsay is not worth the room of a name that this agent knows.
+// Second-hand state is not worth the room of a name that this agent has observed.
 struct register_entry *rows_admit(struct member_register *m, const char *name)
 {
     if (register_is_full(&m->names)) {
