@@ -476,7 +476,7 @@ TEST(wrong_clock_at_a_restart_is_corrected, .loops = 3)
 {
     static const int64_t errors[] = {5 * MINUTE, DAY, -DAY};
     open_world(1, 2);
-    command(a, MUTE_INPUT_MUTE, 1, 500, 0); // more than the questions repeat
+    command(a, MUTE_INPUT_MUTE, 1, 500, 0); // more than the requests repeat
     command(a, MUTE_INPUT_MUTE, 0, 1, 10 * MINUTE);
     run_for(MINUTE);
     crash(b);

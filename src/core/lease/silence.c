@@ -379,7 +379,7 @@ static bool is_exempt(const struct node *node)
     if (node->ready == READY_NO) {
         return true;
     }
-    // A node that has not been heard may not be ready either.
+    // A node whose process has sent nothing may also be one that is not ready.
     return !node->heard;
 }
 

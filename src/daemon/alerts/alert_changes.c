@@ -97,7 +97,7 @@ unsigned alert_items_of(const struct alert_request *request, const struct name_v
     return items_at(request, (uint32_t)(name - names->records));
 }
 
-// Returns the spell that the sentence is about, or NULL if it gives no length.
+// Returns the period that the sentence is about, or NULL if it gives no length.
 static const struct alert_period *period_of(const struct sentence *sentence,
                                             const struct alert_name *name)
 {

@@ -277,11 +277,11 @@ static bool is_in_grace(const struct alert_survey *survey, const struct name_vie
         }
         return !observed->is_present || survey->times->now_ns < view->entry->member.grace_ns;
     }
-    // A device without regular reports does not repeat itself, so its last word stands.
+    // A device without regular reports does not repeat itself, so its reported state stays valid.
     if (observed->for_s == 0) {
         return false;
     }
-    // Rule R7: a will of an unknown session resets the graces, but waits as long.
+    // Rule R7: a will of an unknown session resets the missed timeouts, but waits as long.
     if (observed->reason == NAME_LOST && !observed->is_present) {
         return true;
     }

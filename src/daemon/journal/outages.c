@@ -39,11 +39,11 @@ enum phase { PHASE_UNREAD, PHASE_UNKNOWN, PHASE_THERE, PHASE_MISSING };
 struct item {
     struct outage outage;
     int64_t heard_ms;    // the part in which this agent has heard
-    int64_t recorded_ms; // the length in its record; 0: there is none
+    int64_t recorded_ms; // the length in its `absence` line; 0: there is none
     uint32_t absent_s;
     uint32_t previous; // of the same name
     bool is_station;
-    bool lacks_length; // its record has a join, but a wrong clock lies between the two times
+    bool lacks_length; // its line has a join, but a wrong clock lies between the two times
     bool is_recorded;  // by an absence's line, as opposed to the events of release 0.7.0
 };
 
@@ -359,7 +359,7 @@ static void add_change(struct outages *o, struct tally *tally, const struct jour
     }
 }
 
-// Two agents that have not heard each other may each have made a record of one absence.
+// Two agents that have not heard each other may each have written a version of one absence.
 static bool is_same_absence(const struct item *item, const struct absence *absence)
 {
     const struct outage *outage = &item->outage;

@@ -514,7 +514,7 @@ bool register_is_initial(const struct agent_group *group, const char *member)
     if (group->names == NULL || register_has_met(group, member)) {
         return false;
     }
-    // The stored row or the broker's record says whether the member was there.
+    // The stored row or the broker's presence record says whether the member was there.
     if (entry != NULL && entry->observed.state != NAME_UNKNOWN) {
         return name_is_joined(entry->observed.state);
     }

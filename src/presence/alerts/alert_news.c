@@ -21,13 +21,13 @@ static bool is_present(enum alert_status status)
     return status == ALERT_PRESENT || status == ALERT_LEAVE_PENDING;
 }
 
-// Whether a message calls such a name neither missing nor back.
+// Whether a message holds a name with this status: it calls the name neither missing nor back.
 static bool is_held(enum alert_status status)
 {
     return status == ALERT_MUTED || status == ALERT_LEAVE_PENDING;
 }
 
-// --- A name's past -------------------------------------------------------------------------------
+// --- A name's history ----------------------------------------------------------------------------
 
 void alert_name_init(struct alert_name *name, const char *text)
 {
@@ -40,12 +40,13 @@ void alert_name_init(struct alert_name *name, const char *text)
     memcpy(name->text, text, strnlen(text, sizeof name->text - 1));
 }
 
+// Whether the period began with a failure, as opposed to an orderly stop or the end of a mute.
 static bool is_fault(const struct alert_period *period)
 {
     return period->status == ALERT_MISSING && !period->follows_mute;
 }
 
-// AL10
+// AL10: a name flaps from its third leave within the flap window.
 static bool is_third_leave(const struct alert_name *name, const struct alert_times *times,
                            int64_t at_ns)
 {
@@ -62,7 +63,7 @@ static void begin_period(struct alert_name *name, const struct alert_times *time
     if (is_fault(&period) && !name->is_flapping && is_third_leave(name, times, at_ns)) {
         name->is_flapping = true;
         name->flapping_ns = at_ns;
-        name->away = no_period; // "keeps leaving" includes it
+        name->away = no_period; // the news "keeps leaving" includes that absence
     }
     name->periods[1] = name->periods[0];
     name->periods[0] = period;
@@ -76,7 +77,7 @@ static void end_period(struct alert_name *name, const struct alert_times *times,
     if (!is_present(status) || period->status != ALERT_MISSING || name->is_flapping) {
         return;
     }
-    // AL9
+    // AL9: an absence is news afterwards if it was longer than `alert-wait`.
     if (at_ns - period->began_ns > times->wait_ns) {
         name->away = *period;
     }
@@ -108,7 +109,7 @@ void alert_name_note(struct alert_name *name, const struct alert_times *times,
     if (is_missing(status)) {
         begin_period(name, times, status, at_ns);
     }
-    // AL11: the operator knows.
+    // AL11: a name that the operator has muted or forgotten has no news of its past.
     if (status == ALERT_MUTED || status == ALERT_FORGOTTEN) {
         name->away = no_period;
         name->flapping_ns = ALERT_LONG_AGO;
@@ -124,7 +125,7 @@ static void note_past_absence(struct alert_name *name, const struct alert_times 
     if (absence->status == ALERT_PRESENT) {
         return;
     }
-    // This agent has seen it end.
+    // An absence whose end this agent has observed is noted already.
     const bool has_returned = is_present(name->status) && absence->began_ns <= name->changed_ns;
     if (has_returned || absence->ended_ns <= name->changed_ns + alert_precision_ns(times)) {
         return;
@@ -182,7 +183,8 @@ bool alert_name_is_idle(const struct alert_name *name, int64_t horizon_ns)
 
 // --- What a receiver knows (AL12) ----------------------------------------------------------------
 
-// Returns `otherwise` if the record does not reach back to that time.
+// Whether the name was missing at that time. Returns `otherwise` if its history does not reach back
+// so far.
 static bool was_missing(const struct alert_name *name, int64_t at_ns, bool otherwise)
 {
     for (int i = 0; i < 2; i++) {
@@ -225,12 +227,14 @@ bool alert_knowledge_update(struct alert_knowledge *knowledge, const struct aler
                             uint32_t count, const struct alert_delivery *last,
                             const struct alert_times *times)
 {
-    // Another sender may have seen a hold begin later or end sooner, and so have told the return.
+    // Another sender may have seen a hold begin later or end sooner, and so have reported the
+    // return.
     const int64_t margin_ns = last->is_own ? 0 : alert_precision_ns(times);
     bool is_new = knowledge->covered_ns != last->covered_ns;
     knowledge->is_doubted = !last->is_known;
     if (is_new) {
-        // The sender may have seen a change later than this agent. If in doubt, tell it again.
+        // The sender may have seen a change later than this agent. A change in doubt is reported
+        // again.
         int64_t at_ns = last->covered_ns;
         if (hash_at(knowledge, names, count, at_ns) != last->set.hash) {
             at_ns -= alert_precision_ns(times);
@@ -238,7 +242,8 @@ bool alert_knowledge_update(struct alert_knowledge *knowledge, const struct aler
         adopt(knowledge, names, count, at_ns, margin_ns);
         knowledge->covered_ns = last->covered_ns;
     }
-    // Or it has seen the change earlier. No record reaches back so far, so the first is `reported`.
+    // The sender may also have seen a change earlier than this agent. No history reaches back to
+    // INT64_MIN, so the first hash is that of `reported`.
     const bool differs =
         last->is_known && hash_at(knowledge, names, count, INT64_MIN) != last->set.hash;
     if (differs && hash_at(knowledge, names, count, times->now_ns) == last->set.hash) {
@@ -268,7 +273,7 @@ const struct alert_period *alert_reported_period(const struct alert_knowledge *k
 
 // --- News ----------------------------------------------------------------------------------------
 
-// AL8, AL10: when the leave of a missing name begins to count.
+// AL8, AL10: returns when the leave of a missing name begins to count as an alarm.
 static int64_t counts_ns(const struct alert_name *name, const struct alert_times *times)
 {
     if (name->is_flapping) {
@@ -277,7 +282,7 @@ static int64_t counts_ns(const struct alert_name *name, const struct alert_times
     return name->changed_ns;
 }
 
-// AL9
+// AL9: whether the name has had an absence that has ended, and that no message has reported.
 static bool has_unreported_absence(const struct alert_name *name, bool is_reported,
                                    int64_t covered_ns, const struct alert_times *times)
 {
@@ -291,13 +296,13 @@ static bool has_unreported_absence(const struct alert_name *name, bool is_report
     return name->away.began_ns > covered_ns - alert_precision_ns(times);
 }
 
-// AL10: returns when the name will have calmed, or ALERT_LONG_AGO.
+// AL10: returns when the name stops flapping, or ALERT_LONG_AGO.
 static int64_t flapping_until_ns(const struct alert_name *name, const struct alert_times *times)
 {
     return name->is_flapping ? name->changed_ns + alert_flap_window_ns(times) : ALERT_LONG_AGO;
 }
 
-// AL10: returns when the name was last to be named as one that keeps leaving.
+// AL10: returns when a message about the name's flapping was last due.
 static int64_t named_ns(const struct alert_name *name, const struct alert_times *times)
 {
     if (times->repeat_ns == 0 || times->now_ns >= flapping_until_ns(name, times)) {
@@ -384,7 +389,7 @@ static void gather(struct gathering *gathering, int64_t at_ns)
     gathering->last_ns = MAX(gathering->last_ns, at_ns);
 }
 
-// AL8
+// AL8: returns when the changes have gathered, or ALERT_NEVER if there are none.
 static int64_t gathered_ns(const struct gathering *gathering, const struct alert_times *times)
 {
     if (gathering->first_ns == ALERT_NEVER) {
@@ -420,7 +425,8 @@ static void survey_name(struct survey *survey, const struct alert_name *name,
         news->reported_muted += name->status == ALERT_MUTED;
     }
     if (reported != ALERT_UNREPORTED && name->status == ALERT_LEAVE_PENDING) {
-        review_at(survey, survey->times->now_ns + NS_PER_S); // a report changes no row
+        // A report that cancels the leave changes no row.
+        review_at(survey, survey->times->now_ns + NS_PER_S);
     }
     if (is_missing(name->status)) {
         survey_missing(survey, name, items);

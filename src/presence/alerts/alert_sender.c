@@ -8,13 +8,14 @@
 #include <sys/param.h>
 
 enum {
-    RESPONSE_GAPS = 2, // for a question and its answer; also the precision of a receipt's age
+    // The time for a request and its response, and the precision of a receipt's age.
+    RESPONSE_GAPS = 2,
     CONNECT_GAPS = 4,  // an agent that is merely connecting is not blind, however short the wait
-    BLIND_SENDERS = 2, // among plain members, since the first may share the broker's host
-    GATHER_WAITS = 6,
-    GATHER_MORE_S = 150, // a keepalive of 120 s spreads a site's wills over less
-    FLAP_INTERVALS = 5,
-    BUDGET = 10, // messages
+    BLIND_SENDERS = 2, // two plain members report blindness, since one may share the broker's host
+    GATHER_WAITS = 6,  // changes gather for at most so many `alert-wait`
+    GATHER_MORE_S = 150, // with a keepalive of 120 s, a site's wills arrive within this time
+    FLAP_INTERVALS = 5,  // the flap window, in `alert-interval`
+    BUDGET = 10,         // the most messages in the budget (AL6)
 };
 
 int64_t alert_precision_ns(const struct alert_times *times)
@@ -61,7 +62,7 @@ static bool is_delivered(const struct alert_sender *s, const struct alert_set *s
     return set->hash == s->last.set.hash;
 }
 
-// Whether the news has all that this agent would say differently from the last message.
+// Whether the news explains every difference between this agent's set and the last message.
 static bool is_explained(const struct alert_sender *s, const struct alert_facts *facts)
 {
     struct alert_set reported = facts->missing;
@@ -69,7 +70,7 @@ static bool is_explained(const struct alert_sender *s, const struct alert_facts 
     return is_delivered(s, &reported);
 }
 
-// AL3: one to four thirds of `alert-wait`.
+// AL3: returns a random delay of one to four thirds of `alert-wait`.
 static int64_t draw_delay_ns(struct alert_sender *s, const struct alert_facts *facts)
 {
     s->random += SPLITMIX_GAMMA;
@@ -100,7 +101,7 @@ static void spend(struct alert_sender *s, const struct alert_times *times, int64
     s->full_ns = MIN(s->full_ns, at_ns + BUDGET * times->interval_ns);
 }
 
-// Returns when a message leaves `kept` more in the budget.
+// Returns when the budget allows a message and still has `kept` messages left.
 static int64_t affordable_ns(const struct alert_sender *s, const struct alert_times *times,
                              int kept)
 {
@@ -131,7 +132,7 @@ static int64_t news_due_ns(const struct alert_sender *s, const struct alert_fact
     const int64_t spaced_ns = s->last.time_ns + times->interval_ns;
     const int64_t alarm_ns = alarm_due_ns(s, times, facts->news.alarm_ns);
     int64_t other_ns = facts->news.other_ns;
-    // AL13: a message follows when the graces have ended, unless an alarm does.
+    // AL13: a message follows when the grace periods have ended, unless an alarm does.
     const bool is_settled = facts->missing.unheard == 0 && alarm_ns == ALERT_NEVER;
     if (alert_set_is_provisional(&s->last.set) && is_settled) {
         other_ns = MIN(other_ns, spaced_ns);
@@ -145,7 +146,7 @@ static int64_t news_due_ns(const struct alert_sender *s, const struct alert_fact
     return MIN(alarm_ns, other_ns);
 }
 
-// Returns when the holder of the post sends.
+// Returns when the agent with the sender role sends.
 static int64_t state_due_ns(const struct alert_sender *s, const struct alert_facts *facts)
 {
     const struct alert_times *times = &facts->times;
@@ -161,7 +162,7 @@ static int64_t state_due_ns(const struct alert_sender *s, const struct alert_fac
     return MIN(due_ns, news_ns);
 }
 
-// --- Questions and receipts ----------------------------------------------------------------------
+// --- Requests and receipts -----------------------------------------------------------------------
 
 static void send_receipt(const struct alert_sender *s, const struct alert_facts *facts,
                          struct alert_effects *effects)
@@ -190,14 +191,14 @@ static void send_failure(const struct alert_sender *s, const struct alert_facts 
     effects->tell.has_failed = true;
 }
 
-// Whether this agent sends despite an answer.
+// Whether this agent sends despite a response.
 static bool knows_more(const struct alert_sender *s, const struct alert_facts *facts)
 {
     const struct alert_times *times = &facts->times;
     if (facts->missing.has_stations != s->last.set.has_stations) {
         return facts->missing.has_stations; // AL5
     }
-    // AL4
+    // AL4: this agent has missed more names than the last message for a whole interval.
     if (s->exceeds_ns <= times->now_ns - times->interval_ns) {
         return true;
     }
@@ -210,7 +211,7 @@ static void take_receipt(struct alert_sender *s, const struct alert_facts *facts
 {
     const int64_t time_ns = facts->times.now_ns - receipt->age_ns;
     const bool is_other = is_later || receipt->set.hash != s->last.set.hash;
-    // AL5: a message without the stations leaves their news untold.
+    // AL5: a message without the stations does not cover their news.
     const bool is_complete = receipt->set.has_stations || !facts->missing.has_stations;
     if (is_other && is_complete) {
         s->last.covered_ns = time_ns - receipt->lead_ns;
@@ -229,15 +230,16 @@ static void on_receipt(struct alert_sender *s, const struct alert_facts *facts,
 {
     const int64_t lead_ns = facts->times.now_ns - receipt->age_ns - s->last.time_ns;
     const int64_t precision_ns = alert_precision_ns(&facts->times);
-    // AL1: its sender has missed a later message.
+    // AL1: a receipt is ignored if its sender has missed a later message.
     if (lead_ns < -precision_ns) {
         return;
     }
-    // AL2
+    // AL2: only one agent has the sender role.
     if (receipt->has_sender_role) {
         s->has_sender_role = false;
     }
-    // AL5: without the post, a receipt of a known delivery holds back only agents without stations.
+    // AL5: a receipt of a known delivery from an agent without the sender role holds back only
+    // plain members.
     const bool is_binding = receipt->has_sender_role || !facts->missing.has_stations;
     if (!is_delivered(s, &receipt->set) || lead_ns > precision_ns) {
         take_receipt(s, facts, receipt, lead_ns > precision_ns);
@@ -248,7 +250,7 @@ static void on_receipt(struct alert_sender *s, const struct alert_facts *facts,
     wait_again(s, facts);
 }
 
-// AL3: whether another agent's question goes before this agent's.
+// AL3: whether another agent's request goes before this agent's.
 static bool must_yield(const struct alert_sender *s, const struct alert_facts *facts,
                        const struct alert_input *input)
 {
@@ -261,7 +263,7 @@ static bool must_yield(const struct alert_sender *s, const struct alert_facts *f
     return s->response_ns == ALERT_NEVER || strcmp(input->sender, facts->self) < 0;
 }
 
-// Returns how much later this agent's last delivery is than that of the question's sender.
+// Returns how much later this agent's last delivery is than that of the request's sender.
 static int64_t lead_over_ns(const struct alert_sender *s, const struct alert_facts *facts,
                             const struct alert_tell *request)
 {
@@ -271,7 +273,7 @@ static int64_t lead_over_ns(const struct alert_sender *s, const struct alert_fac
     return s->last.time_ns - (facts->times.now_ns - request->age_ns);
 }
 
-// AL5: the post is that of an agent with stations, even before its first delivery.
+// AL5: the sender role belongs to a station agent, even before its first delivery.
 static void respond_to_plain_member(struct alert_sender *s, const struct alert_facts *facts,
                                     const struct alert_tell *request, struct alert_effects *effects)
 {
@@ -283,7 +285,7 @@ static void respond_to_plain_member(struct alert_sender *s, const struct alert_f
     } else if (s->last.is_known && s->last.set.has_stations) {
         send_receipt(s, facts, effects);
     } else if (s->request_ns != ALERT_NEVER && s->response_ns == ALERT_NEVER) {
-        s->request_ns = facts->times.now_ns; // its own question is the answer
+        s->request_ns = facts->times.now_ns; // this agent's own request is the response
     } else {
         send_request(s, facts, s->response_ns == ALERT_NEVER, effects);
     }
@@ -302,7 +304,7 @@ static void respond(struct alert_sender *s, const struct alert_facts *facts,
         respond_to_plain_member(s, facts, request, effects);
         return;
     }
-    // AL3: the sender of a delivery that the asker has missed may have restarted since.
+    // AL3: the sender of a delivery that the requester has missed may have restarted since.
     const bool knows_later = lead_over_ns(s, facts, request) > alert_precision_ns(&facts->times);
     if (is_able && (s->has_sender_role || (s->last.is_known && knows_later))) {
         send_receipt(s, facts, effects);
@@ -319,7 +321,7 @@ static void on_request(struct alert_sender *s, const struct alert_facts *facts,
     if (s->request_ns == ALERT_NEVER) {
         return;
     }
-    // AL5: the questions of plain members count for each other.
+    // AL5: the requests of plain members count for each other.
     if (input->tell.has_sender_role || input->tell.set.has_stations) {
         s->unanswered_ns = ALERT_NEVER;
     } else {
@@ -333,7 +335,7 @@ static void on_request(struct alert_sender *s, const struct alert_facts *facts,
     }
 }
 
-// AL5: a plain member steps in for an agent with stations only with an alarm, and not at once.
+// AL5: a plain member steps in for a station agent only with an alarm, and not at once.
 static void on_failing_station_agent(struct alert_sender *s, const struct alert_facts *facts)
 {
     const int64_t now_ns = facts->times.now_ns;
@@ -354,7 +356,7 @@ static void on_failed_request(struct alert_sender *s, const struct alert_facts *
         on_failing_station_agent(s, facts);
         return;
     }
-    // The question may have crossed the receipt.
+    // The request may have crossed the receipt.
     if (facts->times.now_ns - s->last.time_ns <= precision_ns) {
         return;
     }
@@ -405,7 +407,7 @@ static void on_failed(struct alert_sender *s, const struct alert_facts *facts,
 {
     end_round(s);
     s->has_sender_role = false;
-    s->is_retrying = !s->last.is_known; // unless a receipt has come meanwhile
+    s->is_retrying = !s->last.is_known; // a receipt that has come meanwhile ends the retries
     if (s->is_retrying && facts->is_caught_up) {
         send_failure(s, facts, effects);
     }
@@ -473,7 +475,7 @@ static bool is_doubtful_all_clear(const struct alert_facts *facts)
     return facts->sees_station_agent && !facts->missing.has_stations && facts->missing.count == 0;
 }
 
-// AL5: the agent with the stations may be restarting, and gets a second question.
+// AL5: the station agent may be restarting, so it gets a second request.
 static bool needs_second_request(const struct alert_sender *s, const struct alert_facts *facts)
 {
     if (facts->missing.has_stations) {
@@ -486,7 +488,7 @@ static bool needs_second_request(const struct alert_sender *s, const struct aler
     return requested_ns - facts->times.wait_ns < s->unanswered_ns;
 }
 
-// AL3: a message is due, and this agent may not send it unasked.
+// AL3: a message is due, but an agent without the sender role first sends a request.
 static void request_first(struct alert_sender *s, const struct alert_facts *facts,
                           struct alert_effects *effects)
 {
@@ -545,7 +547,8 @@ static void on_timer(struct alert_sender *s, const struct alert_facts *facts,
     if (s->resume_ns == ALERT_NEVER) {
         s->resume_ns = now_ns + facts->times.wait_ns;
     }
-    // AL2: an agent that has lost the receipt has no reason to ask, if its set is the previous one.
+    // AL2: the receipt is repeated, because an agent that has missed it sends no request while its
+    // set is the previous one.
     if (s->has_sender_role && now_ns >= s->resend_ns) {
         s->resend_ns = ALERT_NEVER;
         send_receipt(s, facts, effects);
@@ -561,7 +564,7 @@ static void on_timer(struct alert_sender *s, const struct alert_facts *facts,
 
 void alert_sender_init(struct alert_sender *sender, const struct alert_times *times, uint64_t seed)
 {
-    // A new agent cannot know whether the recent past has been told.
+    // A new agent cannot know whether the recent past has been reported.
     *sender = (struct alert_sender){.last.time_ns = times->now_ns - ALERT_AGE_MAX_NS,
                                     .last.covered_ns = times->now_ns - alert_flap_window_ns(times),
                                     .random = seed,
@@ -641,7 +644,7 @@ bool alert_tell_decode(const uint8_t *bytes, size_t len, uint64_t *receiver,
     tell->set.hash = be_load(bytes + AT_HASH, AT_COUNT - AT_HASH);
     tell->set.count = (uint32_t)be_load(bytes + AT_COUNT, AT_AGE - AT_COUNT);
     tell->age_ns = MIN(age_ms, ALERT_AGE_MAX_NS / NS_PER_MS) * NS_PER_MS;
-    tell->lead_ns = 0; // release 0.7.0 ends here
+    tell->lead_ns = 0; // a message of release 0.7.0 ends before this field
     if (len >= ALERT_TELL_BYTES) {
         tell->lead_ns = (int64_t)be_load(bytes + AT_LEAD, ALERT_TELL_BYTES - AT_LEAD) * NS_PER_MS;
     }

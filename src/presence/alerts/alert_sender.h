@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Decides when this agent sends an alert to one receiver, so that several agents send one message:
-// the rules AL1 to AL7 and AL13 of doc/protocol/alerts.md.
+// the rules AL1 to AL7 and AL13 of doc/protocol/alerts.md, which also defines the terms.
 #ifndef PRESENCE_ALERT_SENDER_H
 #define PRESENCE_ALERT_SENDER_H
 
@@ -12,26 +12,27 @@
 #define ALERT_LONG_AGO (INT64_MIN / 4)
 #define ALERT_AGE_MAX_NS (INT64_C(1) << 56) // two years; also the age of a message never sent
 
-// The present, and the settings.
+// The present time, and the settings `gap`, `alert-wait`, `alert-interval` and `alert-repeat`.
 struct alert_times {
     int64_t now_ns, gap_ns;
     int64_t wait_ns, interval_ns, repeat_ns;
-    bool is_interval_set; // by the user, so that it also holds for alarms
+    bool is_interval_set; // the user has set the interval, so it also holds for alarms
 };
 
-// By how much the times of two agents may differ.
+// Returns by how much the times of two agents may differ.
 int64_t alert_precision_ns(const struct alert_times *times);
-// The longest time for which changes are gathered.
+// Returns the longest time for which changes are gathered.
 int64_t alert_gather_ns(const struct alert_times *times);
-// The span in which leaves are counted, and after which a name no longer keeps leaving.
+// Returns the flap window: the time in which leaves are counted, and after which a name without a
+// change no longer flaps.
 int64_t alert_flap_window_ns(const struct alert_times *times);
 
 // The missing names, as one agent knows them.
 struct alert_set {
     uint64_t hash;
     uint32_t count;
-    uint32_t unheard;  // the names that are online only by a grace; 0 in another agent's set
-    bool has_stations; // that agent follows the stations
+    uint32_t unheard;  // the number of unheard names (AL13); 0 in another agent's set
+    bool has_stations; // the set is that of a station agent
 };
 
 uint64_t alert_name_hash(const char *name);
@@ -39,54 +40,56 @@ void alert_set_add(struct alert_set *set, const char *name);
 // AL13: whether a message about the set says that names are unheard, and is followed by another.
 bool alert_set_is_provisional(const struct alert_set *set);
 
-// What the receiver has yet to be told; see alert_news.h. A time is ALERT_NEVER if there is
-// nothing.
+// The news that the receiver has yet to get; see alert_news.h. A time is ALERT_NEVER if there is no
+// such news.
 struct alert_news {
-    int64_t alarm_ns, other_ns; // when that has been gathered
-    int64_t review_ns;
-    uint64_t reported_hash;  // of the names that this agent takes the last message to have
-    uint64_t items_hash;     // differs for different news
-    uint32_t reported_muted; // how many names of the last message have been muted since
-    bool has_past;           // there is news that the set does not show
-    bool has_flapping;       // a name keeps leaving
+    int64_t alarm_ns, other_ns; // when the alarms, and the other news, have gathered
+    int64_t review_ns;          // when the news may change although no name does
+    uint64_t reported_hash;     // the hash of the last message's set, as this agent reconstructs it
+    uint64_t items_hash;        // a hash that changes with the news
+    uint32_t reported_muted;    // how many names of the last message have been muted since
+    bool has_past;              // there is news that the set does not show
+    bool has_flapping;          // some name is flapping (AL10)
 };
 
 // The receiver's last message from any agent. The caller stores it.
 struct alert_delivery {
-    bool is_known; // otherwise the message may say anything
+    bool is_known; // the set is known; otherwise the message may say anything
     struct alert_set set;
     int64_t time_ns;
-    int64_t covered_ns; // when the last message with all that this agent follows was composed
+    int64_t covered_ns; // when the last message that had all this agent's sources was composed
     bool is_own;        // this agent has made the delivery
 };
 
-// A question or a receipt, which agents exchange.
+// A request or a receipt, which agents exchange in a `tell`.
 struct alert_tell {
     bool is_receipt;
-    bool has_sender_role; // its sender holds the post, or is about to send
-    bool has_failed;      // a question whose sender could not deliver `set`
+    bool has_sender_role; // the agent has the sender role, or is about to send
+    bool has_failed;      // this is a request from an agent that could not deliver `set`
     struct alert_set set;
-    int64_t age_ns;  // of its sender's last delivery; 0 in a plain question of release 0.7.0
-    int64_t lead_ns; // from the composition of that message to its delivery
+    // The age of the agent's last delivery; 0 in an ordinary request of release 0.7.0.
+    int64_t age_ns;
+    int64_t lead_ns; // the time from the composition of that message to its delivery
 };
 
+// The agent's situation, which the caller brings up to date before each step.
 struct alert_facts {
     struct alert_times times;
     int64_t ready_ns; // no attempt may begin before this time
     const char *self;
-    bool is_hearing;         // all sources
-    bool is_caught_up;       // implies `is_hearing`
-    bool sees_station_agent; // another agent that is online has stations
-    bool is_muted;           // this agent's own name
-    // The other agents that are online and not muted: those with stations, and those whose names
-    // come before this agent's.
+    bool is_hearing;         // this agent hears all its sources
+    bool is_caught_up;       // this agent has caught up, which implies `is_hearing`
+    bool sees_station_agent; // another station agent is online
+    bool is_muted;           // this agent's own name is muted
+    // Of the other agents that are online and not muted, the number of station agents, and the
+    // number of those whose names come before this agent's.
     uint32_t station_agents, agents_before;
     struct alert_set missing;
-    struct alert_news news; // for the sender's present `last`
+    struct alert_news news; // the news since the delivery in `last` of struct alert_sender
 };
 
 enum alert_input_type {
-    ALERT_INPUT_TIMER, // also after any change of the facts
+    ALERT_INPUT_TIMER, // the deadline has passed, or the facts have changed
     ALERT_INPUT_TELL,
     ALERT_INPUT_DELIVERED,
     ALERT_INPUT_FAILED,
@@ -94,14 +97,16 @@ enum alert_input_type {
 
 struct alert_input {
     enum alert_input_type type;
-    const char *sender; // of `tell`
+    const char *sender; // the agent that has sent `tell`
     struct alert_tell tell;
 };
 
+// ALERT_STATE is the ordinary message about the set, and ALERT_BLIND that of a blind agent (AL7).
 enum alert_message { ALERT_NONE, ALERT_STATE, ALERT_BLIND };
 
 struct alert_effects {
-    // Store `last` first, and report the outcome as an input. Only the timer has this effect.
+    // The message to send. The caller stores `last` first, and reports the outcome as an input.
+    // Only the timer has this effect.
     enum alert_message send;
     bool has_tell;
     struct alert_tell tell;
@@ -113,25 +118,26 @@ struct alert_sender {
     struct alert_delivery last;
     uint64_t random;
     bool has_sender_role;
-    int64_t resend_ns; // when the holder repeats its receipt
+    int64_t resend_ns; // when the agent with the sender role repeats its receipt
     int64_t full_ns;   // when the budget is full again
 
-    enum alert_message attempt; // in flight
+    enum alert_message attempt; // the message whose delivery is being attempted
     struct alert_set attempted;
     int64_t attempted_ns;
     bool is_retrying;
 
     int64_t differs_ns;    // since when no news explains the difference from the last message
-    int64_t resume_ns;     // no question comes earlier; ALERT_NEVER until the agent has caught up
+    int64_t resume_ns;     // no request is sent earlier; ALERT_NEVER until the agent has caught up
     int64_t exceeds_ns;    // since when more names are missing than were delivered
-    int64_t request_ns;    // of the next question
-    int64_t response_ns;   // the end of the wait for its answer
-    int64_t unanswered_ns; // the first open question of any agent without stations
-    int64_t failing_ns;    // since when an agent with stations has been unable to deliver
+    int64_t request_ns;    // when the next request is due
+    int64_t response_ns;   // the end of the wait for the response to that request
+    int64_t unanswered_ns; // when a plain member sent the first request that has no response
+    int64_t failing_ns;    // since when a station agent has been unable to deliver
 
-    int64_t hearing_ns;  // since when this agent has heard without a break
-    int64_t blind_ns;    // when it last became blind
-    bool has_sent_blind; // since then, and no ordinary message has followed
+    int64_t hearing_ns; // since when this agent has heard without a break
+    int64_t blind_ns;   // when this agent last became blind
+    // This agent has reported that blindness, and no ordinary message has followed.
+    bool has_sent_blind;
 };
 
 // Starts with a new receiver. The caller may then replace `last` by the stored one.

@@ -16,8 +16,8 @@ enum {
     FLAGS_AT = PREFIX_BYTES,
     SENT_AT = FLAGS_AT + 1,
     HEADER_BYTES = SENT_AT + TIME_BYTES,
-    TLV_HEADER_BYTES = 2,  // its type and its length
-    UNTIL_AT = TIME_BYTES, // in a mute's record, after the stamp
+    TLV_HEADER_BYTES = 2,  // the type and length of a TLV item
+    UNTIL_AT = TIME_BYTES, // the offsets in a mute's item, which begins with the stamp
     ORIGIN_AT = UNTIL_AT + TIME_BYTES,
     STATE_AT = ORIGIN_AT + WORD_BYTES,
     MUTE_BYTES = STATE_AT + 1,
@@ -27,7 +27,7 @@ enum {
 };
 
 enum {
-    CATCH_UP_GAPS = 3, // for the question, and for the response of one of the first agents
+    CATCH_UP_GAPS = 3, // the time for a digest request, and for one of the first agents to respond
     RETRIES_MAX = 8,
     RESET_GAPS = 2,
     RANKS_PER_GAP = 4,
@@ -43,20 +43,20 @@ enum { HAS_MORE = 1 };
 enum { HAS_ENDED = 1, IS_ESTIMATED = 2 };
 enum tlv_type { TLV_MUTE, TLV_NAME, TLV_REQUEST, TLV_RESPONSE };
 
-// --- When to ask ---------------------------------------------------------------------------------
+// --- When to send a digest request ---------------------------------------------------------------
 
 static bool is_catching_up(const struct mute_exchange *x)
 {
     return x->facts.now.ns < x->caught_up_ns;
 }
 
-// How long this agent leaves a message to those that rank before it.
+// Returns how long this agent delays a message, so that the agents before it can send first.
 static int64_t response_ns(const struct mute_exchange *x)
 {
     return x->facts.agent_rank * x->facts.gap_ns / RANKS_PER_GAP;
 }
 
-// The question of an agent that is catching up cannot wait for many others.
+// The request of an agent that is catching up cannot wait for many others.
 static int64_t request_time(const struct mute_exchange *x, int64_t wait_ns)
 {
     int64_t delay_ns = response_ns(x);
@@ -91,7 +91,8 @@ static void resume(struct mute_exchange *x)
     reset_interval(x, x->facts.gap_ns / 2); // the others first see this agent join
 }
 
-// Rule MU6. The limit keeps a faulty agent from silencing this one's alerts.
+// Rule MU6: catching up takes longer while mutes are still arriving. The limit keeps a faulty agent
+// from silencing this one's alerts.
 static void extend_catch_up(struct mute_exchange *x)
 {
     const int64_t caught_up_ns = x->facts.now.ns + CATCH_UP_GAPS * x->facts.gap_ns;
@@ -116,7 +117,8 @@ static void on_digest(struct mute_exchange *x, const uint8_t *bytes, size_t len,
         }
         return;
     }
-    // The answer lets the asker find the mutes that this agent lacks. It gets none in turn.
+    // The response lets the requester find the mutes that this agent lacks. A response gets no
+    // response in turn.
     x->is_response_pending |= is_request;
     if (is_catching_up(x) && x->retries < RETRIES_MAX) {
         x->retries++;
@@ -125,7 +127,7 @@ static void on_digest(struct mute_exchange *x, const uint8_t *bytes, size_t len,
     }
 }
 
-// Returns false if the record is invalid.
+// Returns false if the item is invalid.
 static bool read_mute(const uint8_t *bytes, size_t len, struct mute *mute)
 {
     if (len < MUTE_BYTES) {
@@ -139,7 +141,7 @@ static bool read_mute(const uint8_t *bytes, size_t len, struct mute *mute)
     return mute->stamp_ms > 0 && MAX(mute->stamp_ms, mute->until_ms) <= REGISTER_TIME_MAX_MS;
 }
 
-// An agent that catches up waits for the rest, and so do those that owe the same mutes.
+// An agent that catches up waits for the rest, and so do those with the same pending mutes.
 static void await_more(struct mute_exchange *x)
 {
     extend_catch_up(x);
@@ -183,9 +185,10 @@ static void receive(struct mute_exchange *x, const uint8_t *message, size_t len)
 
 // --- Sending -------------------------------------------------------------------------------------
 
+// A message that is being composed.
 struct draft {
     size_t len, limit;
-    const struct mute *mute; // of the last name
+    const struct mute *mute; // the mute of the last name that was added
     uint8_t bytes[MESSAGE_MAX_BYTES];
 };
 
@@ -194,7 +197,7 @@ static struct draft new_draft(const struct mute_exchange *x)
     return (struct draft){.len = HEADER_BYTES, .limit = MIN(x->facts.tell_max, MESSAGE_MAX_BYTES)};
 }
 
-// Returns the place for the record's content.
+// Appends a TLV item, and returns the place for its value.
 static uint8_t *add_tlv(struct draft *draft, enum tlv_type type, size_t len)
 {
     uint8_t *tlv = draft->bytes + draft->len;
@@ -204,7 +207,7 @@ static uint8_t *add_tlv(struct draft *draft, enum tlv_type type, size_t len)
     return tlv + TLV_HEADER_BYTES;
 }
 
-// Returns false if the entry does not fit. The names of one command share the record of their mute.
+// Returns false if the entry does not fit. The names of one command share the item of their mute.
 static bool add_entry(struct draft *draft, const struct mute_entry *entry)
 {
     const struct mute *mute = &entry->mute;
@@ -227,7 +230,7 @@ static bool add_entry(struct draft *draft, const struct mute_entry *entry)
     return true;
 }
 
-// Returns false if it does not fit. The zeros at its end are left out.
+// Returns false if the digest does not fit. The zeros at its end are left out.
 static bool add_digest(const struct mute_exchange *x, struct draft *draft, enum tlv_type type)
 {
     size_t count = MUTE_BUCKETS;
@@ -271,7 +274,7 @@ static void share(struct mute_exchange *x)
     send_draft(x, &draft);
 }
 
-// An observer does not ask, so the questions of the others repeat all entries in turn.
+// An observer sends no requests, so the requests of the other agents repeat all entries in turn.
 static void send_request(struct mute_exchange *x)
 {
     struct draft draft = new_draft(x);
@@ -315,7 +318,7 @@ static void send_due(struct mute_exchange *x)
     }
     if (has_pending_share(x)) {
         share(x);
-        extend_catch_up(x); // its question has to wait
+        extend_catch_up(x); // this agent's own request has to wait
     } else {
         send_request(x);
     }
@@ -349,7 +352,7 @@ static void on_command(struct mute_exchange *x, const struct mute_input *input)
     x->share_ns = x->facts.now.ns;
 }
 
-// Times what the step has made necessary.
+// Schedules the messages that the step has made necessary.
 static void plan(struct mute_exchange *x)
 {
     // Some agent may have missed the change.
@@ -377,7 +380,7 @@ int64_t mute_exchange_step(struct mute_exchange *x, const struct mute_input *inp
         receive(x, input->message, input->len);
         break;
     case MUTE_INPUT_JOIN:
-        // Its question may be lost, and after a partition it has none.
+        // The joining agent's request may be lost, and after a partition it sends none.
         if (x->table.count > 0) {
             reset_interval(x, x->facts.gap_ns);
         }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The messages with which agents keep their mutes alike (rules MU5 and MU6).
+// The messages with which agents synchronize their mutes (rules MU5 and MU6).
 #ifndef PRESENCE_MUTES_MUTE_EXCHANGE_H
 #define PRESENCE_MUTES_MUTE_EXCHANGE_H
 
@@ -9,10 +9,10 @@
 struct mute_facts {
     struct register_time now;
     int64_t gap_ns;
-    size_t tell_max; // the largest application message
-    int agent_rank;  // rule T4
+    size_t tell_max; // the size of the largest `tell`
+    int agent_rank;  // this agent's place in the order of rule T4
     bool is_linked;
-    bool is_observer; // it only listens, and may lack the right to write
+    bool is_observer; // this agent only listens, and may lack the right to write
 };
 
 // Initialize with zeros, `table`, `tell` and `context`.
@@ -22,22 +22,22 @@ struct mute_exchange {
     void (*tell)(void *context, const uint8_t *message, size_t len);
     void *context;
 
-    int64_t stepped_ns;   // the last step with a link; 0: there is no link
+    int64_t stepped_ns;   // the time of the last step with a link; 0: there is no link
     int64_t resumed_ns;   // the end of the last interruption
-    int64_t caught_up_ns; // until then, other agents may have mutes that this one has missed
-    int retries;          // of the question, since that interruption
-    int64_t request_ns, interval_ns;
-    int64_t share_ns; // when this agent begins to send what it owes; 0: it owes nothing
+    int64_t caught_up_ns; // until this time, other agents may have mutes that this one has missed
+    int retries;          // the repeats of the digest request since the last interruption
+    int64_t request_ns, interval_ns; // when the next digest request is due, and their interval
+    int64_t share_ns; // when this agent begins to send what is pending; 0: nothing is
     int64_t sent_ns;
-    bool is_response_pending;
-    bool has_command;              // no other agent can send all that this one owes
-    bool was_commanded;            // since the start
-    uint32_t position;             // of the entry that the next question repeats
-    uint32_t digest[MUTE_BUCKETS]; // at the last step
+    bool is_response_pending; // another agent's digest awaits this agent's digest as a response
+    bool has_command;         // the pending mutes include a command that only this agent knows
+    bool was_commanded;       // this agent has taken a command since its start
+    uint32_t position;        // the position of the entry that the next request repeats
+    uint32_t digest[MUTE_BUCKETS]; // the table's digest at the last step
 };
 
 enum mute_input_type {
-    MUTE_INPUT_TIMER,  // at the deadline, and about once in a gap
+    MUTE_INPUT_TIMER,  // the timer: at the deadline, and about once in a gap
     MUTE_INPUT_TELL,   // any application message; fields: message, len
     MUTE_INPUT_JOIN,   // another agent has started or returned
     MUTE_INPUT_MUTE,   // fields: names, count, for_ms, origin; see mute_table_reserve()
@@ -51,8 +51,8 @@ struct mute_input {
     size_t len;
     const char *const *names;
     size_t count;
-    int64_t for_ms;  // 0: no end
-    uint32_t origin; // random
+    int64_t for_ms;  // the length of the mute; 0: no end
+    uint32_t origin; // the origin of the command; see struct mute
 };
 
 // Handles one input, and returns the time of the next MUTE_INPUT_TIMER.

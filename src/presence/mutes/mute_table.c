@@ -86,7 +86,8 @@ static struct mute_entry *add(struct mute_table *table, const char *name)
     return entry;
 }
 
-// Rule MU5. Ended mutes count too, since an agent's next command must exceed their stamps.
+// Rule MU5: returns the entry's part of the digest. Ended mutes count too, since an agent's next
+// command must exceed their stamps.
 static uint32_t hash_of(const struct mute_entry *entry)
 {
     const struct mute *mute = &entry->mute;
@@ -145,7 +146,7 @@ bool mute_equals(const struct mute *a, const struct mute *b)
     return a->has_ended == b->has_ended && a->is_estimated == b->is_estimated;
 }
 
-// --- Debts ---------------------------------------------------------------------------------------
+// --- Pending entries -----------------------------------------------------------------------------
 
 static void mark_pending(struct mute_table *table, struct mute_entry *entry)
 {
@@ -177,7 +178,7 @@ bool mute_table_compare(struct mute_table *table, const uint32_t digest[MUTE_BUC
     for (unsigned i = 0; i < MUTE_BUCKETS; i++) {
         differing |= (uint32_t)(digest[i] != table->digest[i]) << i;
     }
-    // The questions of many agents that start together cost one visit of the entries.
+    // The requests of many agents that start together cost one visit of the entries.
     const uint32_t fresh = differing & ~table->pending_buckets;
     for (uint32_t at = 0; fresh != 0 && at < table->used; at++) {
         struct mute_entry *entry = &table->entries[at];
@@ -203,7 +204,7 @@ static bool is_due(const struct mute_table *table, const struct mute *mute)
     return mute->until_ms != 0 && mute->until_ms <= table->now.ms;
 }
 
-// Rule MU4.
+// Rule MU4: an ended mute is kept for 30 days.
 static bool is_outdated(const struct mute_table *table, const struct mute *mute)
 {
     return mute->has_ended && table->now.ms - mute->until_ms >= KEEP_MS;
@@ -219,7 +220,8 @@ static void sweep(struct mute_table *table, int64_t step_ms)
             continue;
         }
         struct mute mute = entry->mute;
-        // Rule MU3: a step forward may be the time for which a board without a clock was off.
+        // Rule MU3: a step forward may be the time for which a device without a real-time clock was
+        // off.
         if (step_ms < 0 || !mute.is_estimated || mute.has_ended) {
             shift(&mute, step_ms);
         }
@@ -303,7 +305,8 @@ bool mute_table_end(struct mute_table *table, const char *name, uint32_t origin)
 
 // --- Merging -------------------------------------------------------------------------------------
 
-// Rule MU2. The result is positive if `a` wins, and negative if `b` does.
+// Rule MU2: orders two mutes of a name. The result is positive if `a` wins, and negative if `b`
+// does.
 static int compare(const struct mute *a, const struct mute *b)
 {
     if (a->stamp_ms != b->stamp_ms) {

@@ -14,7 +14,8 @@ static bool is_able(const struct agent *a)
     return hears(a) && world.now >= a->barred;
 }
 
-// An agent that cannot reach the receiver still holds the post while it has nothing new to say.
+// An agent that cannot reach the receiver still has the sender role while it has nothing new to
+// say.
 static bool is_responsible(const struct agent *a)
 {
     return is_able(a) || (hears(a) && view_of(a) == (world.state.names & ~world.muted));

@@ -252,7 +252,7 @@ static struct message compose(const struct agent *a, bool is_blind)
     return message;
 }
 
-// AL5. A lost question or answer can cause any message.
+// AL5. A lost request or response can cause any message.
 static void judge_all_clear(const struct agent *a)
 {
     if (a->has_stations || view_of(a) != 0 || world.loss > 0) {

@@ -156,7 +156,7 @@ static void judge_join(const struct agent *agent, int name, const struct absence
     if (absence->absent_s == 0) {
         return;
     }
-    // A retained word has no time, and counts when it is read.
+    // A retained state has no time, and counts when it is read.
     const int64_t end_ns =
         truth->left_ns - absence->lead_ms * NS_PER_MS + absence->absent_s * NS_PER_S;
     const int64_t report_ns = last_sign_ns(name, end_ns + NOTICING_NS, false);

@@ -59,7 +59,7 @@ struct agent {
     bool is_running, is_cut;
     int64_t clock_ms; // the error of its wall clock
     struct disk disk, backup;
-    // From here on, a start zeroes everything up to the members' sightings:
+    // From here on, a start zeroes everything up to the members' observed changes:
     int64_t connect_ns, acked_ns, overdue_ns, members_ns, link_acked_ns, snapshot_ns;
     struct known_absence {
         int64_t left_ms;

@@ -11,7 +11,7 @@
 
 // What the register has stored of the name, as far as the present watches can have caused it.
 struct origin {
-    const char *topic;  // of its last word, or NULL
+    const char *topic;  // of its reported state, or NULL
     const char *family; // or NULL
 };
 
@@ -97,7 +97,7 @@ static bool is_ignored(const struct watched *w, struct origin origin)
     return w->word == NAME_OFFLINE && ignores_will(w, origin);
 }
 
-// Whether a sign of life leaves the device's last word as it is.
+// Whether telemetry leaves the device's reported state as it is.
 static bool is_telemetry(const struct watched *w, struct origin origin)
 {
     // The device will report by itself if it lives.
@@ -108,7 +108,7 @@ static bool is_telemetry(const struct watched *w, struct origin origin)
     if (w->is_retained && w->entry == NULL) {
         return false;
     }
-    // Whatever replaces the last word on its topic is the new one.
+    // Whatever replaces the reported state on its topic is the new one.
     if (w->word == NAME_UNKNOWN) {
         return origin.topic != NULL ? is_on_other_topic(w, origin)
                                     : !watch_has_state_topic(w->watch);

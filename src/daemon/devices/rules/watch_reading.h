@@ -21,11 +21,12 @@ struct watch_reading {
     struct station_message message; // without `source` and `keeps_timeout`
     bool is_ignored;
     bool is_misunderstood;    // the payload should have been a word
-    bool may_be_will;         // such a payload is no sign of life either
+    bool may_be_will;         // such a payload is no telemetry either
     const char *other_family; // that has the name too, or NULL
     bool has_other_prefix;    // a watch of the same family has given the name too
     bool is_too_deep;         // the device's name is in a later level than the family expects
-    // The name's details, with the watch's tags and the `topic` of its last word. "": no change.
+    // The name's details, with the watch's tags and the `topic` of its reported state. "": no
+    // change.
     char details[REPORT_MAX_BYTES + 1];
     bool lacks_room;           // for those
     uint32_t birth, old_birth; // for the entry

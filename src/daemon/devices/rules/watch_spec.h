@@ -28,7 +28,7 @@ struct watch {
     struct watch_list names;                   // patterns with *; empty: all names
     struct watch_list online, asleep, offline; // empty: the usual words
     struct watch_list tags;                    // KEY=PATTERN
-    uint32_t every_s;                          // 0: the device's last word stands
+    uint32_t every_s;                          // 0: the device's reported state stays valid
     bool ignores_wills;
     bool has_bare_words;    // they are never inside JSON
     bool is_optional;       // a refusal of the filter is no fault

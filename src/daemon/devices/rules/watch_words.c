@@ -30,7 +30,7 @@ static const struct vocabulary safe_words = {WORDS("online", "ready", "connected
                                              WORDS("offline", "lost", "disconnected")};
 static const struct vocabulary safe_json_words = {WORDS("online"), no_words, WORDS("offline")};
 
-// Among readings, these are no proof of a death, but no sign of life either.
+// Among readings, these are no proof of a death, but no telemetry either.
 static const struct vocabulary doubtful_words = {
     no_words, no_words, WORDS("dead", "lwt", "connection lost", "connection broken")};
 

@@ -30,7 +30,7 @@ struct snapshot {
     int64_t taken_ns;
     int64_t renewal_ns; // when an outdated one is replaced
     int64_t retry_ns;
-    bool is_pending;  // at once
+    bool is_pending;  // a snapshot is due at once
     bool is_outdated; // a change is neither in it nor in the journal
     bool is_writing;
     // The next one's text, which takes several turns of the loop:
