@@ -157,6 +157,20 @@ TEST(only_an_active_resource_outlasts_the_limit_of_a_probe)
     ck_assert(!host_reports(orders.self, REPORT_PROBING));
 }
 
+// An agent that stops sends no later report, so its successor would wait until this one is stale.
+TEST(command_that_stops_with_the_role_holds_no_start_back)
+{
+    view.resources = (struct probe_facts){.can_probe = true, .is_active = true};
+    orders_connect(&orders);
+    view.report.flags |= REPORT_LEADS | REPORT_UP;
+    pass(60);
+    view.report.flags = REPORT_SERVES;
+    pass(0);
+    ck_assert(!host_reports(orders.self, REPORT_PROBING));
+    pass(1);
+    ck_assert(host_reports(orders.self, REPORT_PROBING));
+}
+
 TEST(start_waits_after_a_partition_but_not_in_a_failover)
 {
     view.resources = (struct probe_facts){.can_probe = true, .may_outlive = true};

@@ -69,6 +69,13 @@ static bool has_probe_ended(const struct probes *probes, const struct orders_vie
     return view->resources.probed == probes->pending || view->now_ns >= probes->taken_ns + PROBE_NS;
 }
 
+// Commands and addresses end with the lease, so only the operator can have left them active.
+static bool needs_probes(const struct probes *probes, const struct probe_facts *resources)
+{
+    return probes->need == PROBE_AFTER_ORDER ||
+           (probes->need == PROBE_AFTER_ABSENCE && resources->may_outlive);
+}
+
 // Returns whether other hosts must not start. A resource that is known to be active has no time
 // limit, because a second start destroys data.
 static bool review_resources(struct probes *probes, const struct orders_view *view, bool is_asked)
@@ -83,7 +90,7 @@ static bool review_resources(struct probes *probes, const struct orders_view *vi
     if (probes->stray_ns == 0) {
         probes->stray_ns = view->now_ns;
     }
-    if (is_asked || probes->pending != 0 || probes->need != PROBE_NEEDLESS) {
+    if (is_asked || probes->pending != 0 || needs_probes(probes, &view->resources)) {
         return true;
     }
     // The report of a stop may arrive just after the hand-over, which must not wait for it.
@@ -164,13 +171,6 @@ static void review_need(struct probes *probes, const struct host_table *hosts,
     if (!leads(view) && is_relieved(probes, hosts, view)) {
         probes->need = PROBE_NEEDLESS;
     }
-}
-
-// Commands and addresses end with the lease, so only the operator can have left them active.
-static bool needs_probes(const struct probes *probes, const struct probe_facts *resources)
-{
-    return probes->need == PROBE_AFTER_ORDER ||
-           (probes->need == PROBE_AFTER_ABSENCE && resources->may_outlive);
 }
 
 static void review_start(struct probes *probes, const struct host_table *hosts,
