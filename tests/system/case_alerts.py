@@ -60,6 +60,7 @@ def two_agents_send_one_alert(world: World) -> None:
     world.broker.kill()
     world.wait("a blind alert", 15, lambda: chat.taken[-1].get("blind"))
     check(f" link is down. Broker 127.0.0.1:{world.broker.port}: " in chat.taken[-1]["text"], chat.taken[-1])
+    check(chat.taken[-1]["text"].count("127.0.0.1") == 1, f"the address is repeated: {chat.taken[-1]}")
     world.broker.start()
     check(await_names(world, lambda: chat.taken, body["names"])["gone"] == [], chat.taken)
 

@@ -16,6 +16,7 @@
 #include "daemon/verdict/rules/verdict.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <uv.h>
@@ -125,12 +126,20 @@ static void update_news(struct receiver *to, const struct alert_times *times)
     alerts->review_ns = MIN(alerts->review_ns, to->news.review_ns);
 }
 
+// A broker's failure may begin with "HOST port N: ", and the alert names that address already.
+static const char *skip_address(const char *reason)
+{
+    int skipped = 0;
+    (void)sscanf(reason, "%*s port %*[0-9]: %n", &skipped);
+    return reason + skipped;
+}
+
 static void note_transport(void *context, const struct actor_transport_state *state)
 {
     struct alert_request *request = context;
     if (request->server.text[0] == '\0') {
         request->server = alert_server(state->url);
-        request->failure = alert_phrase(state->is_up ? "" : state->reason);
+        request->failure = alert_phrase(state->is_up ? "" : skip_address(state->reason));
     }
 }
 
