@@ -27,7 +27,7 @@ static const char *const setup_names[] = {"UDP", "UDP, minimal", "bridge", "brid
 static const int sizes[] = {5, 20, 50, 200};
 enum { SIZES = sizeof sizes / sizeof *sizes };
 
-// The table of doc/beacons.md, in seconds.
+// The table of doc/how-it-works.md, in seconds.
 static const int manual_s[SETUPS][SIZES] = {
     [UDP] = {10, 14, 21, 53},
     [UDP_MINIMAL] = {139, 139, 211, 818},
