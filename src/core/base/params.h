@@ -11,9 +11,10 @@
 
 enum { RING_MAX = CORE_RING_MAX }; // maximum number of nodes in the leader rotation
 
-// The parameters that all nodes of a group share. When adding one, also update the codec (core/wire/),
-// lib/recorder/record_input.c, checkpoint.c, the setters in lib/config/actor_config.c and the table
-// in daemon/config/options.c. Per-node settings belong in struct engine_config instead.
+// The parameters that all nodes of a group share. When adding one, also update the codec
+// (core/wire/), lib/recorder/record_input.c, checkpoint.c, the setters in lib/config/actor_config.c
+// and the table in daemon/config/options.c. Per-node settings belong in struct engine_config
+// instead.
 struct params {
     int64_t version; // 0 to 2^53
     int64_t cycle_ns;
