@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// Rules R17 and R18, for struct absence in register.h. The ages in a station's first report after
+// an absence say how long ago it has booted, and how long ago its program has started. Comparing
+// them with the length of its silence gives the cause.
 #include "station_absence.h"
 
 #include "base/util/time_units.h"

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Sends the pending rows, events and state topics of the stations' publisher. Each kind has its own
 // pace, so that a broker which refuses one does not hold up the others (rules R12 to R14).
+//
+// pace.h explains open batches, `slowness` and `losses`, and register.h the kinds of pending work.
+// A heartbeat is a message without rows, which shows that the publisher is alive.
 #include "station_parts.h"
 
 #include "base/util/time_units.h"

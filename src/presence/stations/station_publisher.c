@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// Who publishes the stations' events, and when this agent hears and has caught up (rules R1, R6,
+// R11 and R14). An echo is the return of this agent's own probe, and advances `names.heard_ns`. The
+// backlog is the received messages that wait to be read.
 #include "station_parts.h"
 
 #include "base/util/time_units.h"

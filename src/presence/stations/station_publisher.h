@@ -35,7 +35,7 @@ struct station_publisher_ops {
     // Publishes the row's join or leave on the event topic. Returns false if it could not.
     bool (*publish)(void *context, const struct register_entry *entry);
     // Reports the row's join or leave to this agent's own hooks and readers. `is_initial` says that
-    // nothing has happened, but a new agent learns the fleet.
+    // nothing has happened: a new agent learns the fleet, or a row was verified (rule R16).
     void (*emit)(void *context, const struct register_entry *entry, bool is_initial);
     // Publishes a probe with that time. When it returns, the caller passes the time to
     // station_publisher_echo().
@@ -45,7 +45,11 @@ struct station_publisher_ops {
 };
 
 // The steps of catching up after an interruption.
-enum station_progress { STATIONS_AWAIT_ROWS, STATIONS_READ_STATES, STATIONS_CAUGHT_UP };
+enum station_progress {
+    STATIONS_AWAIT_ROWS,  // the agent requests the other agents' rows, and waits for them
+    STATIONS_READ_STATES, // the agent reads the retained state topics (rule R6)
+    STATIONS_CAUGHT_UP    // the agent may take over
+};
 
 // Initialize with zeros, `stations`, `ops`, `self`, `is_new`, `is_restored` and a random `seed`.
 struct station_publisher {
@@ -72,8 +76,10 @@ struct station_publisher {
     enum station_progress progress;
     int64_t progress_ns; // when the last message of the step `progress` arrived
 
-    bool publishes;              // this agent is the publisher
-    bool follows;                // another agent has published since the last interruption
+    bool publishes; // this agent is the publisher
+    // This agent follows another: it has heard that one as the publisher, and has neither taken
+    // over nor begun to catch up since.
+    bool follows;
     int64_t followed_ns;         // when that publisher's last message arrived
     int64_t successor_stable_ns; // when that agent will have published for PACE_STUCK_S
     int64_t takeover_ns;         // when this agent takes over, or has done so

@@ -2,6 +2,9 @@
 // Rule R16: an agent whose files are lost or restored may have published more than it knows. If no
 // other agent publishes, it verifies each name before it passes on what it has read. This file also
 // times the correction of a broker's outdated states (rule R6).
+//
+// To verify a row is to wait until the station's own report, or its silence, shows whether the row
+// is still true. register.h explains `is_unverified` and `may_lack_join`.
 #include "station_parts.h"
 
 #include "base/util/time_units.h"

@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// Turns reports, wills and silence into observations (rules R1 to R5, R7 and R15); register.h
+// explains struct observation. In function names, a will also stands for a station's own `gone`. A
+// replay is a bridge's repetition of retained messages as live ones.
 #include "station_register.h"
 
 #include "base/util/time_units.h"

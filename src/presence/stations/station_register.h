@@ -48,8 +48,9 @@ struct station_register {
 struct register_entry *station_register_receive(struct station_register *stations, const char *name,
                                                 const struct station_message *message);
 
-// Updates the observation from a row of another agent or of a state topic, unless this agent's own
-// evidence is better (rule R4).
+// Lets the observation follow the entry's row, which has just come from another agent or from a
+// state topic, unless this agent's own evidence is better (rule R4). `is_old` says that the row is
+// old evidence, as opposed to a change that the publisher has just made.
 void station_register_follow(struct station_register *stations, struct register_entry *entry,
                              const struct shared_timeout *timeout, bool is_old);
 

@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: MIT
 // How the rows of stations change: by this agent's observations, by the rows of other agents, and
 // by the state topics.
+//
+// This file uses the terms of doc/protocol/presence.md, and its rules R4, R6, R8 and R16.
+// register.h explains the fields of a row and of `entry->station`, and the kinds of pending work
+// (PENDING_*). station_publisher.h explains those of `p`, and station_parts.h the functions that
+// other files call.
+//
+// A row is live if the publisher has sent it as a change, and old if it is for catching up or comes
+// from another agent. To verify a row is to wait until the station's own report, or its silence,
+// shows whether the row is still true. A hold keeps the row's state topic from being repeated.
 #include "station_parts.h"
 
 #include "base/util/hash.h"
@@ -49,7 +58,10 @@ static void end_verification(struct name_register *names, struct register_entry 
     state_topics_hold(names, entry, false);
 }
 
-// Every agent emits a station's event to its own hooks, whichever agent has published it.
+// Every agent emits a station's event to its own hooks, whichever agent has published it. An agent
+// that has started without stored rows (`p->is_new`) marks a name's first event as `initial`, since
+// it only learns the fleet. The exception is news: an event that is still being published, of a
+// station that was heard live.
 static void set_row(struct station_publisher *p, struct register_entry *entry,
                     const struct register_row *row)
 {
@@ -109,6 +121,9 @@ static bool update_absence(const struct station_publisher *p, struct register_en
     return false;
 }
 
+// Changes the row to say what this agent observes, and begins an event if that is a join or a
+// leave, or the row was in doubt. A join has the reason `new` if the name was unknown or forgotten,
+// and the cause of the absence that it ends.
 static void adopt_observation(struct station_publisher *p, struct register_entry *entry)
 {
     const struct observation *observed = &entry->observed;
@@ -377,7 +392,8 @@ void station_publisher_read(struct station_publisher *p, const char *name,
             register_mark_pending(names, entry, PENDING_STATE_REPEAT);
         }
         // The station may have returned during the outage; station_recovery.c ends the hold. A
-        // broker that refuses state topics gets no hold, because that fault must be reported soon.
+        // broker that refuses state topics, and so has slowed their pace, gets no hold, because
+        // that fault must be reported soon.
         const bool lacks_leave = name_is_joined(row.state) && entry->row.state == NAME_OFFLINE;
         if (lacks_leave && names->states.pace.slowness == 0) {
             state_topics_hold(names, entry, true);

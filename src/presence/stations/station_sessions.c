@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: MIT
+// Rule R20, with the fields of struct station_fields in register.h. The observed session is that of
+// the last report. A return is a report of a session that another has replaced, and raises the
+// suspicion that two devices use the name. A late report is the last one of an earlier connection,
+// which arrives after a report of the next.
 #include "station_sessions.h"
 
 #include "base/util/time_units.h"
