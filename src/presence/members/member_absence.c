@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The absences of members. A member's absence begins with its leave, and has neither `absent` nor
 // `cause`.
+//
+// Rules R18 and R19 apply. An agent has settled at `settled_ns`, a timeout after its last
+// interruption.
 #include "member_parts.h"
 
 #include "base/util/time_units.h"

@@ -12,9 +12,9 @@ enum {
 
 // The classes of rule T4. An agent of a lower class acts first.
 enum agent_class {
-    CLASS_READY,
-    CLASS_NEW, // the agent's join is not on the topic, so it may lack rows, or be unknown
-    CLASS_FAILING,
+    CLASS_READY,   // the agent publishes, and its own join is on the topic
+    CLASS_NEW,     // the agent's join is not on the topic, so it may lack rows, or be unknown
+    CLASS_FAILING, // the agent cannot publish at present
     CLASS_OBSERVER,
     CLASS_WITHOUT_TOPIC,
     CLASSES,

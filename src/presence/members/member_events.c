@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Publishes the observed changes that the event topic lacks, and completes the event claims of
 // other agents (rules T5, T7 and T8).
+//
+// An event is claimed, published and acknowledged; see struct event_claim and struct topic_end in
+// register.h. The claimant is the agent that has made the claim, and a successor is an agent that
+// completes it instead.
 #include "member_parts.h"
 
 #include "base/util/hash.h"

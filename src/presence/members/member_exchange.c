@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The messages with which agents synchronize their rows of members (rule T6). A message is a header
 // followed by TLV (type, length, value) items.
+//
+// Here a request is a digest that asks for the rows which differ, and a response is the digest that
+// follows those rows. To flush is to send the rows with PENDING_ROW at once, and to share is to
+// send those with PENDING_SHARE at a limited rate.
 #include "member_parts.h"
 
 #include "base/util/byte_order.h"
@@ -25,7 +29,7 @@ enum {
 };
 
 #define INTERVAL_MAX_NS (60 * NS_PER_MINUTE)
-#define RECENT_NS (60 * NS_PER_MINUTE)
+#define RECENT_NS (60 * NS_PER_MINUTE) // the digest has each row that has ended this recently
 
 // A value of `exchange.traits` that is known, and differs from the traits of every agent.
 enum { TRAITS_MISSED = UINT16_MAX + 1 };

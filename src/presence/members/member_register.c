@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: MIT
+// Turns the engine's joins and leaves into observations, and runs the other files of this folder
+// (member_parts.h). To submit a change is to note it for the row and the event topic, and to adopt
+// it is to write it into the row. The first agent is the one with agent rank 0. register.h explains
+// the fields of `entry->member`.
 #include "member_parts.h"
 
 #include "base/util/time_units.h"

@@ -3,6 +3,8 @@
 // engine's joins and leaves are prompt, because roles depend on them, and so may be caused by an
 // outage of the broker or of this agent. This state machine passes on only those that a subscriber
 // can trust, synchronizes the agents' rows, and publishes what the event topic lacks.
+//
+// Rules R1, R2 and T1 to T9 apply, and the terms of that page. register.h explains the entries.
 #ifndef PRESENCE_MEMBERS_MEMBER_REGISTER_H
 #define PRESENCE_MEMBERS_MEMBER_REGISTER_H
 
@@ -16,27 +18,30 @@ struct change {
     enum name_reason reason;
     bool is_join;
     struct register_time time;
-    uint64_t id; // the event's identifier, which is even; only publish() gets it
+    uint64_t id; // from member_register_new_id(); only publish() gets it
 };
 
 // The agent's situation, which the caller brings up to date before each step.
 struct member_facts {
     struct register_time now;
-    int64_t gap_ns;
+    int64_t gap_ns; // the parameter `gap`: the longest time from sending a message to reading it
     const char *self;
     int members;     // the number of members other than this agent
     size_t tell_max; // the size of the largest `tell`
     // The bits of enum agent_trait for stations, and for the retained topics that are writable now.
     unsigned traits;
-    bool is_linked;    // this agent is connected to the group
-    bool is_ordered;   // the group's transport is the broker, which loses no `tell` unnoticed
+    bool is_linked; // this agent is connected to the group
+    // The group's transport is the broker of the event topic. It keeps each agent's `tell`s, events
+    // and `left` in order, and loses none unnoticed.
+    bool is_ordered;
     bool is_observer;  // this agent only listens; a message would make it a member
     bool is_stored;    // the rows outlast a restart
     bool has_topic;    // this agent publishes on an event topic, besides emitting local events
     bool is_connected; // this agent is connected to the broker of the event topic
     bool is_acked;     // the broker has acknowledged all published changes
     bool has_failed;   // the broker has refused or dropped a published change
-    // Rule R2: the send time of the last acknowledged request; now, if none is needed.
+    // Rule R2: when the last packet was sent that the broker has acknowledged, which shows that the
+    // broker still ran after that time; now, if no acknowledgement is needed.
     int64_t acked_request_ns;
     int64_t timeout_ns; // a living member reconnects and is heard within this time
     int64_t leave_after_ns, forget_ns;
@@ -46,7 +51,8 @@ struct member_facts {
 struct member_register_ops {
     // Reports a join or leave to this agent's own hooks and readers.
     void (*emit)(void *context, const struct change *change);
-    // Sends a request to the broker, whose acknowledgement raises `acked_request_ns`.
+    // Sends a request: a packet whose only purpose is the broker's acknowledgement, which raises
+    // `acked_request_ns`.
     void (*request_ack)(void *context);
     // An observer needs no tell(), and an agent without a topic no publish().
     void (*tell)(void *context, const uint8_t *message, size_t len);
@@ -57,7 +63,8 @@ struct member_register_ops {
 struct observed_change {
     uint64_t key;
     struct register_time time;
-    // The time of a published leave after which the member was still heard; or 0.
+    // For an expiry: the `made_ms` of the topic's last event, if the member was still heard after
+    // it. That event then does not cover this change. Otherwise, and always under `is_ordered`, 0.
     int64_t outlived_ms;
     enum name_reason reason;
     bool is_join;
@@ -104,8 +111,8 @@ struct member_register {
         bool is_failing;  // the last batch has failed
         int count;        // the number of events in the open batch
         struct publication {
-            uint64_t key;
-            uint32_t count;
+            uint64_t key;   // register_key() of the member
+            uint32_t count; // the number of the member's events, including this one
             struct event_claim claim;
         } batch[MEMBER_BATCH_MAX];
     } events;
@@ -115,9 +122,11 @@ struct member_register {
 };
 
 enum member_input_type {
-    MEMBER_INPUT_TIMER,  // the deadline has passed; an early timer is harmless
-    MEMBER_INPUT_JOIN,   // a join from the engine, or this agent's own; fields: name, reason
-    MEMBER_INPUT_LEAVE,  // fields: name, reason; NAME_LEFT may follow another reason
+    MEMBER_INPUT_TIMER, // the deadline has passed; an early timer is harmless
+    MEMBER_INPUT_JOIN,  // a join from the engine, or this agent's own; fields: name, reason
+    // A leave from the engine; fields: name, reason. A second one with NAME_LEFT corrects the
+    // reason, if the member's own `left` arrives late.
+    MEMBER_INPUT_LEAVE,
     MEMBER_INPUT_STATUS, // when a member was last heard; fields: name, heard_ns, back_by_ns
     MEMBER_INPUT_PRESENCE_RECORD, // the broker has a presence record; field: name
     MEMBER_INPUT_STATION, // the name is a station's, and has no events as a member; field: name
@@ -137,15 +146,17 @@ struct member_input {
     size_t len;
 };
 
-// Returns `timeout_ns` of the facts. A member either is connected already and must be found, or
-// reconnects and is then heard. The two times therefore overlap, and half of the shorter one is the
-// margin.
+// Returns `timeout_ns` of the facts. `retry_ns` is the longest delay between connection attempts,
+// and `discovery_ns` the time within which the engine learns of a node once both are connected. A
+// member either is connected already and needs only the latter, or reconnects and is then heard.
+// The two times therefore overlap, and half of the shorter one is the margin.
 static inline int64_t member_register_timeout_ns(int64_t retry_ns, int64_t discovery_ns)
 {
     return retry_ns > discovery_ns ? retry_ns + discovery_ns / 2 : discovery_ns + retry_ns / 2;
 }
 
-// Completes the rows that releases up to 0.7.0 have stored.
+// Converts the restored rows that releases up to 0.7.0 have stored. Call it once, before the first
+// step; it is unrelated to `resumed_ns`.
 void member_register_resume(struct member_register *m);
 
 // Handles one input. Only MEMBER_INPUT_TIMER and MEMBER_INPUT_STOP publish. Returns the time of the
@@ -163,7 +174,8 @@ void member_register_hold_states(struct member_register *m);
 // Rule T9: whether this agent is the first of those that can write the topics of `trait`.
 bool member_register_is_writer(const struct member_register *m, enum agent_trait trait);
 
-// Returns an even identifier that no other event has.
+// Returns a random identifier for an event. It is even, so that the caller can give the next number
+// to the event `deaf` that accompanies a leave.
 uint64_t member_register_new_id(struct member_register *m);
 
 // Whether published changes wait for `is_acked` or `has_failed`.

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Rules T1 to T3, for struct topic_end and struct event_claim in register.h. `made_ms` is the time
+// at which an event was claimed, and orders a member's events.
 #include "member_row.h"
 
 #include "base/util/hash.h"

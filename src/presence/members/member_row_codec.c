@@ -19,9 +19,9 @@ enum {
     TRAITS,
     FOR_S,
     AGE_S,
-    COUNT,
-    SERIAL, // each further time is XORed with the serial, which makes it short
-    ENDS_MS,
+    COUNT,   // the number of the member's events
+    SERIAL,  // each further time is XORed with the serial, which makes it short
+    ENDS_MS, // the row's `expired_serial`
     SINCE_MS,
     SEEN_MS,
     MADE_MS,

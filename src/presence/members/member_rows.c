@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: MIT
 // How the rows of members change: by this agent's observations, and by the rows of other agents.
+//
+// A change waits in two places: in `entry->member.changed_ns` until the row has it (rule T1), and
+// in `m->changes` until an event on the topic covers it (rule T5). member_parts.h describes the
+// functions, and register.h the fields of `entry->member`.
 #include "member_parts.h"
 
 #include "base/util/time_units.h"
