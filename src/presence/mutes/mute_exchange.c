@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// Rules MU5 and MU6; "Messages about mutes" in doc/protocol/presence.md has the format. A request
+// is a digest that asks for the mutes which differ, and a response is the digest that follows those
+// mutes. To share is to send the pending mutes, and then any response.
 #include "mute_exchange.h"
 
 #include "base/util/byte_order.h"

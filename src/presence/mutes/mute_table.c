@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// Rules MU1 to MU4. A chain is a list of the hash table, and a bucket is a part of the digest. A
+// sweep ends and drops the mutes that are due, and moves their ends after a step: a jump of the
+// wall clock.
 #include "mute_table.h"
 
 #include "base/util/hash.h"
@@ -8,7 +11,7 @@
 #include <sys/param.h>
 
 #define DAY_MS (86400 * MS_PER_S)
-#define KEEP_MS (30 * DAY_MS)
+#define KEEP_MS (30 * DAY_MS)            // an ended mute is kept this long (rule MU4)
 #define SWEEP_PAUSE_NS (250 * NS_PER_MS) // a sweep visits every entry
 
 // --- Entries -------------------------------------------------------------------------------------
