@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// Rules AL8 to AL12 of doc/protocol/alerts.md. An item is one thing that a message says of a name
+// (enum alert_item), and a survey visits all names to find when their items are due. Here a name is
+// present if it is there, whether or not this agent has live evidence of it.
 #include "alert_news.h"
 
 #include "base/util/time_units.h"

@@ -88,12 +88,12 @@ bool alert_knowledge_update(struct alert_knowledge *knowledge, const struct aler
 
 // What a message that is composed now says of a name.
 enum alert_item {
-    ALERT_ITEM_NEW = 1 << 0,
-    ALERT_ITEM_BACK = 1 << 1,
-    ALERT_ITEM_WAS_AWAY = 1 << 2,
-    ALERT_ITEM_KEEPS_LEAVING = 1 << 3,
-    ALERT_ITEM_STAYS_AWAY = 1 << 4, // the name stays missing after it was flapping
-    ALERT_ITEM_UNMUTED = 1 << 5,    // the name's mute has ended, and it is still missing
+    ALERT_ITEM_NEW = 1 << 0,           // the name is missing, and the receiver does not miss it yet
+    ALERT_ITEM_BACK = 1 << 1,          // the receiver misses the name, which is present
+    ALERT_ITEM_WAS_AWAY = 1 << 2,      // the name has had an absence that no message has reported
+    ALERT_ITEM_KEEPS_LEAVING = 1 << 3, // the name is flapping
+    ALERT_ITEM_STAYS_AWAY = 1 << 4,    // the name stays missing after it was flapping
+    ALERT_ITEM_UNMUTED = 1 << 5,       // the name's mute has ended, and it is still missing
     ALERT_ITEM_ENDED = 1 << 6,
     ALERT_ITEM_FORGOTTEN = 1 << 7,
     ALERT_ITEM_AGAIN = 1 << 8, // the name was held, and is missing again

@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: MIT
+// Rules AL1 to AL7 of doc/protocol/alerts.md. A round lasts from the moment at which an agent
+// without the sender role finds a message due until it sends or waits again. "State" in a name
+// means the ordinary message, ALERT_STATE. The `lead_ns` of a `tell` is the time that its delivery
+// took; any other lead is the time by which one delivery is later than another.
 #include "alert_sender.h"
 
 #include "base/util/byte_order.h"
