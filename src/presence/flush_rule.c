@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Compares an entry with its mark, which sums up what is on disk of it (flush_rule.h). A mark's
+// `digest` is a hash of one row, and is unrelated to the digests that agents exchange.
 #include "flush_rule.h"
 
 #include "base/util/hash.h"

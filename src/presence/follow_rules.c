@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// The numbered steps of "A follower" in doc/protocol/presence.md. Here a session is one connection
+// of the follower, to report is to pass a state to the application, and a held state is a retained
+// one that is older than the reported one, and waits for an agent to correct it.
 #include "follow_rules.h"
 
 #include "base/util/hash.h"

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Rule R12. `slowness` counts the halvings of the rate, so 0 is full speed. A loss is a connection
+// that ends with an open batch, and a hold is a time in which the rate may not rise.
 #include "pace.h"
 
 #include "base/util/time_units.h"

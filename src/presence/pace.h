@@ -12,7 +12,7 @@ enum { PACE_PAUSE_MS = 20, PACE_STUCK_S = 10 };
 // first message until the broker has answered all, and only one is open at a time.
 struct pace {
     int sent, refused; // the messages of the open batch; `sent` is 0 if no batch is open
-    int slowness;      // each step halves the rate, by the pause and the size in turn
+    int slowness;      // 0: full speed; each step halves the rate, by the pause and size in turn
     int losses;      // the connections that have ended with an open batch since the last full speed
     int64_t next_ns; // no batch begins before this time
     int64_t hold_ns; // the rate does not rise before this time

@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// The register's hash table (see register.h). An entry's position is its index in `entries`, and
+// its number is the position plus 1, so that 0 can end a list. A block is BLOCK_ENTRIES consecutive
+// entries, which a search can skip as a whole.
 #include "register.h"
 
 #include "base/util/hash.h"

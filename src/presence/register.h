@@ -4,6 +4,9 @@
 // that members (member_register.h) and stations (station_register.h) share. The terms and the rules
 // R, T and MU are those of doc/protocol/presence.md. Nothing in this folder reads a clock or
 // allocates memory.
+//
+// A time that ends in `_ns` is on the monotonic clock, and one in `_ms` on the wall clock, unless
+// it is a length.
 #ifndef PRESENCE_REGISTER_H
 #define PRESENCE_REGISTER_H
 
@@ -38,11 +41,11 @@ enum { NAME_STATES = NAME_FORGOTTEN + 1 };
 enum name_reason {
     NAME_NEW,
     NAME_RETURNED,
-    NAME_LEFT,
-    NAME_LOST,
-    NAME_EXPIRED,
-    NAME_DEAF,
-    NAME_UNHEALTHY
+    NAME_LEFT,     // the name has announced its end, or was forgotten
+    NAME_LOST,     // the name's connection has closed, as a will shows
+    NAME_EXPIRED,  // the name was silent for its timeout
+    NAME_DEAF,     // the member sends, but does not receive
+    NAME_UNHEALTHY // the station's own check fails
 };
 enum { NAME_REASONS = NAME_UNHEALTHY + 1 };
 
@@ -106,7 +109,9 @@ enum agent_trait {
 // What the agents agree on about a name. Rows are stored, and pass between agents.
 struct register_row {
     int64_t serial; // the row's version, which grows with each change
-    // The serial before this leave, for a member or a station that expired unheard; otherwise 0.
+    // The serial that the row had before its leave, which shows what the leave's author may have
+    // missed. Each leave of a member has it, and that of a station which its publisher has never
+    // heard; otherwise it is 0.
     int64_t expired_serial;
     int64_t event_ms;          // the time of a station's last event
     int64_t since_ms, seen_ms; // when the state began, and when the name was last heard
@@ -122,7 +127,7 @@ struct register_row {
     bool is_doubted;          // a station's row is in doubt: the event topic may contradict it
     bool is_event_pending;    // the broker has yet to acknowledge a station's join or leave
     bool is_actord; // the member announces itself as an agent, whether or not it publishes
-    bool is_silent; // this agent has seen the member fail (`member-silent`)
+    bool is_silent; // this agent has seen the member fail, for the verdict `member-silent`
 };
 
 // What this agent observes of a name.
@@ -132,9 +137,12 @@ struct observation {
     uint32_t session, for_s; // the session and the report interval or sleep of the last report
     uint32_t slept_s;        // the length of a station's last sleep
     enum name_state state;
-    enum name_reason reason; // the reason of the last change, or of the leave at `deadline_ns`
+    // The reason of the last change, or of the leave at `deadline_ns`. A joined station has
+    // NAME_EXPIRED unless its will is pending.
+    enum name_reason reason;
     enum name_state reported_state; // the state a station last reported (R5); unknown: as `state`
-    // The time of a station's will, or else of its last report; 0: unknown (rule R17).
+    // When a station's absence would begin if it left now: at its will, or else at its last report;
+    // 0: unknown (rule R17).
     int64_t began_ns;
     // The time of the first report after an absence that the row still has; 0: none.
     int64_t returned_ns;
@@ -142,7 +150,8 @@ struct observation {
     uint16_t source;          // the subscription that brings the station's reports; 0: unknown
     uint8_t missed_timeouts;  // the grace periods granted since the name was last heard
     bool follows_report;      // no interruption lies between the station's last report and its will
-    // The engine has the member, or the station was heard since the last interruption.
+    // The engine has the member, or the station was heard since the last interruption. A name whose
+    // `state` is joined without this flag is only presumed.
     bool is_present;
 };
 
@@ -150,9 +159,9 @@ struct observation {
 enum pending_work {
     PENDING_STATE,        // write the state topic, since the row has changed
     PENDING_STATE_REPEAT, // write the state topic again, since the broker may lack it
-    PENDING_REVIEW,       // compare a station's row with the observation
-    PENDING_ROW,          // send the changed row to the other agents
-    PENDING_SHARE,        // send the row to an agent that catches up
+    PENDING_REVIEW,       // change a station's row, if it still differs from the observation
+    PENDING_ROW,          // send the row to the other agents, since this agent has changed it
+    PENDING_SHARE,        // send the row, since another agent may lack it or have an older one
     PENDING_EVENT,        // publish a station's event; mirrors `is_event_pending` of the row
 };
 enum { PENDING_KINDS = PENDING_EVENT + 1 };
@@ -205,8 +214,9 @@ struct station_fields {
     int64_t replay_ns;        // until this time, a bridge may be repeating retained messages
 
     // station_outbox.c (rule R4)
-    // When this agent published an event that the row had before its takeover; 0: it has not.
-    // station_rows.c resets it when it marks the row as in doubt.
+    // When this agent published an event that the row had before its takeover, and so resumed the
+    // work of an earlier publisher or run; 0: it has not. station_rows.c resets it when it marks
+    // the row as in doubt.
     int64_t resumed_ms;
     // This agent has published an event of the station since its takeover, which clears the flag.
     // station_rows.c sets it as soon as the event is due.
@@ -291,8 +301,10 @@ struct name_register {
         char last[REGISTER_NAME_BYTES];
     } dropped; // missing names that were dropped, for the log
     uint64_t seed;
-    uint64_t version;      // a counter of the changes that must be stored
-    int64_t first_serial;  // a new name's serial exceeds this, and thus every dropped row's
+    uint64_t version; // a counter of the changes that must be stored
+    // A new station's serial exceeds this, and thus every dropped row's, so that a copy of such a
+    // row on another agent cannot win.
+    int64_t first_serial;
     bool are_events_stuck; // the broker takes no events, so nothing waits for their acknowledgement
     bool is_writer;        // this agent writes the state topics
 };
@@ -352,7 +364,8 @@ void register_note_dropped(struct name_register *names, const struct register_en
 // `outage_ns`. A name that has had two without being heard only gets the length of the outage back.
 void register_grant_grace(struct observation *observed, int64_t full_ns, int64_t outage_ns);
 
-// Whether a sleeping name's deadline is still the time of return that it has announced.
+// Whether a sleeping name's deadline is still its due time plus `leave-after`: neither a grace
+// period nor a will has moved it.
 bool observation_has_due_time(const struct observation *observed);
 
 // These mark, clear and test an entry's pending work. A name without a row can only have

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Rules R18 and R19, for struct absence in register.h. `absences[0]` is a row's last absence, which
+// is open while it lasts. The author of a row is the agent that has made its leave or join.
 #include "row_absences.h"
 
 #include "base/util/hash.h"

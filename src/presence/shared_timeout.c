@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: MIT
+// Makes and restores shared timeouts (rules R1, R7 and R17). The fields of `observed` are explained
+// at struct observation in register.h. A joined name that is restored with the deadline
+// REGISTER_NEVER has no running timeout, until the first connection gives it a grace period.
 #include "shared_timeout.h"
 
 #include "base/util/time_units.h"
 
 #include <sys/param.h>
 
-enum { STALE_INTERVALS = 4 }; // so many report intervals are longer than a grace period
+// A stop of the agent for so many report intervals or sleeps counts as long. Apart from
+// `leave-after`, a grace period is shorter: 12/11 of an interval to reconnect, and 2.2 of silence.
+enum { STALE_INTERVALS = 4 };
 
 static int64_t span_ms(int64_t span_ns)
 {
     return MIN(MAX(span_ns, 0) / NS_PER_MS + 1, SHARED_TIMEOUT_MAX_MS);
 }
 
+// The result omits what holds only in this process: its monotonic times, the facts that belong to
+// them (`ages` and `follows_report`), and `is_present`, since the reader has not heard the name.
 struct shared_timeout shared_timeout_of(const struct name_register *names,
                                         const struct register_entry *entry,
                                         struct register_time now)
@@ -101,7 +108,8 @@ static void restore_after_crash(struct observation *observed, const struct share
         observed->missed_timeouts = 0;
     }
     // A name that has a grace period left may have reported without being stored, so its timeout
-    // starts again. Only a name without one is stored at its next report.
+    // starts again. A report of a name that has none left is flushed (see flush_is_due()), so its
+    // stored timeout still holds.
     if (observed->missed_timeouts < REGISTER_MISSED_TIMEOUTS_MAX) {
         observed->deadline_ns = REGISTER_NEVER;
     } else {

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Rules R6, R12 and R13. A state topic is pending as a change (PENDING_STATE), or as a repeat of
+// what the broker should have already (PENDING_STATE_REPEAT). pace.h explains the batches.
 #include "state_topics.h"
 
 #include "base/util/time_units.h"
@@ -6,7 +8,7 @@
 #include <sys/param.h>
 
 enum {
-    RETURN_MAX_S = 30,
+    RETURN_MAX_S = 30, // the limit of state_topics_return_ns()
     BATCH_MAX = 100,
     REPEATS_MAX = 20, // the most repeats in a batch, which paces the return of lost topics
     CLEARED_DAYS = 7, // for this long, a broker's old database may bring a cleared topic back
