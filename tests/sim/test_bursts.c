@@ -283,6 +283,19 @@ TEST(blackout_at_the_end_of_ask_after_hides_no_member_for_long, .first = 1, .loo
     ck_assert_int_gt(group.leaves, 0);
 }
 
+// One Serf agent takes a host for failed. The member lists still name the member, so nothing but a
+// question tells it to send.
+TEST(member_whose_serf_agent_returns_is_listed_within_two_cycles, .first = 1, .loops = 4)
+{
+    open_group(SERF, &profiles[3], 20, _i);
+    const int node = (int)draw(1, world_count(world) - 1);
+    group.leaves = 0;
+    world_notify_presence(world, node, 0, false);
+    pass_ns(2 * group.params.cycle_ns);
+    ck_assert_int_gt(group.leaves, 0);
+    expect_true_lists("after Serf has reported a living member as failed");
+}
+
 static void stall_members(void)
 {
     group.leaves = 0;
