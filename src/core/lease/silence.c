@@ -257,7 +257,13 @@ static bool completes_roll_calls(const struct engine *e)
 static int64_t roll_call_end_ns(const struct engine *e, const struct node *node)
 {
     int64_t gaps = ROLL_CALL_GAPS + 1 + e->ranks.seen / LARGE_GROUP;
-    return later(node->joined_ns, e->silence.since_ns) + gaps * e->params.gap_ns;
+    int64_t end_ns = later(node->joined_ns, e->silence.since_ns) + gaps * e->params.gap_ns;
+    // In a mass start, the others hold their responses back while they listen, as this node does.
+    // Questions would only delay the first turn (invariant I18).
+    if (e->join.phase == PHASE_LISTENING) {
+        return later(end_ns, e->now_ns + gaps * e->params.gap_ns);
+    }
+    return end_ns;
 }
 
 // --- Messages ------------------------------------------------------------------------------------
