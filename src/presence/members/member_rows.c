@@ -273,6 +273,21 @@ static void keep_presence(const struct member_register *m, const struct register
     row->for_s = own->for_s;
 }
 
+// Rule T8: whether the rows of the others may lack the leave that this agent has published at its
+// last stop, while this agent has no record of its own.
+static bool may_lack_own_leave(const struct member_register *m, const struct register_entry *entry)
+{
+    if (!is_self(m, entry) || entry->row.topic.made_ms != 0) {
+        return false;
+    }
+    // A broker loses no row unnoticed.
+    if (m->facts.is_ordered) {
+        return false;
+    }
+    // Another publishing agent would have published the leave, and would know of it.
+    return m->facts.has_topic && !agents_has_peer(m, TRAIT_TOPIC);
+}
+
 static struct register_row merged(const struct member_register *m,
                                   const struct register_entry *entry, const struct wire_row *wire)
 {
@@ -285,6 +300,9 @@ static struct register_row merged(const struct member_register *m,
     struct register_row row = member_row_merge(&own, &other, m->facts.gap_ns);
     if (row.serial != own.serial) {
         keep_presence(m, entry, &row);
+    }
+    if (row.topic.is_join && may_lack_own_leave(m, entry)) {
+        row.topic.is_doubted = true;
     }
     member_absence_merge(m, entry, &other, &row);
     row.is_actord |= own.is_actord && entry->member.has_joined;
@@ -334,13 +352,16 @@ void rows_take(struct member_register *m, const struct wire_row *wire)
         m->peer_progress_ns = m->facts.now.ns;
     }
     const bool is_same = member_row_hash(&row) == member_row_hash(&wire->row);
+    // Rule T8: a row that has waited in a queue during the interruption is no longer confirmed.
+    const bool is_confirmed =
+        wire->is_confirmed && m->facts.now.ns >= m->resumed_ns + m->facts.gap_ns / 2;
     if (row.topic.made_ms != old.topic.made_ms) {
-        if (entry->member.is_confirmed && wire->is_confirmed) {
+        if (entry->member.is_confirmed && is_confirmed) {
             cover_lost_events(m, entry, &row.topic);
         }
-        entry->member.is_confirmed = wire->is_confirmed;
+        entry->member.is_confirmed = is_confirmed;
     } else if (row.topic.made_ms == wire->row.topic.made_ms) {
-        entry->member.is_confirmed |= wire->is_confirmed;
+        entry->member.is_confirmed |= is_confirmed;
     }
     if (is_news || row.traits != old.traits || row.topic.acked_ms != old.topic.acked_ms ||
         row.topic.claim.sent_ms != old.topic.claim.sent_ms || row.topic.count != old.topic.count ||
