@@ -23,7 +23,7 @@ enum {
     BUCKET_BYTES = 4,
     DIGEST_BYTES = BUCKETS * BUCKET_BYTES,
     CATCH_UP_GAPS = 3, // the time for a digest request, and the first or second agent's response
-    RESET_GAPS = 2,    // the interval of digests after a reset
+    RESET_GAPS = 2,    // the interval of digests after member_exchange_reset_interval()
     MESSAGES_PER_GAP = 8,
     MESSAGES_AT_STOP = 8,
 };
@@ -31,7 +31,8 @@ enum {
 #define INTERVAL_MAX_NS (60 * NS_PER_MINUTE)
 #define RECENT_NS (60 * NS_PER_MINUTE) // the digest has each row that has ended this recently
 
-// A value of `exchange.traits` that is known, and differs from the traits of every agent.
+// The value of `exchange.traits` when another agent has missed this one's traits. It differs from
+// the traits of every agent, so this one sends its own again.
 enum { TRAITS_MISSED = UINT16_MAX + 1 };
 
 enum { HAS_MORE = 1, IS_COMPLETE = 2 };
@@ -39,7 +40,8 @@ enum tlv_type { TLV_ROW, TLV_REQUEST, TLV_RESPONSE };
 
 // --- Digests -------------------------------------------------------------------------------------
 
-// Agents drop old rows at different times, so those that call for no action are left out.
+// Agents drop old rows at different times. The digest therefore has only the old rows that an
+// operator sees as missing: failed members, stopped agents, and programs that are expected.
 static bool is_in_digest(const struct member_register *m, const struct register_entry *entry)
 {
     const struct register_row *row = &entry->row;
@@ -89,7 +91,7 @@ static void postpone_digest(struct member_register *m)
 void member_exchange_interrupt(struct member_register *m)
 {
     m->caught_up_ns = m->facts.now.ns + CATCH_UP_GAPS * agents_gap_ns(m);
-    // The others first see this agent join. The digest request has its traits.
+    // The digest request waits until the others have seen this agent join. It has the traits too.
     m->exchange.interval_ns = m->facts.gap_ns / 2;
     m->exchange.digest_ns = m->facts.now.ns + m->exchange.interval_ns;
     m->exchange.traits = 0;

@@ -13,7 +13,8 @@ static inline int64_t now_of(const struct station_publisher *p)
 
 // --- station_rows.c ---
 
-// Changes some of the rows that differ from this agent's observations.
+// Changes the rows that differ from this agent's observations. One call takes a limited number, so
+// that a mass outage does not block the loop.
 void station_rows_review(struct station_publisher *p);
 
 // Notes that the broker has acknowledged the row's event.
@@ -37,11 +38,16 @@ void station_recovery_run(struct station_publisher *p);
 // Whether this agent publishes, but asks the others to take over (rule R14).
 bool station_outbox_yields(const struct station_publisher *p);
 
+// Sends the other agents a message without rows, which shows that this agent still runs.
 void station_outbox_heartbeat(struct station_publisher *p);
 
-// These end the open batches: the broker has answered everything, or the connection has ended.
+// A batch consists of messages that are sent together, and is open until the broker has answered
+// all of them. This function ends the open batches once the broker has done so.
 void station_outbox_settle(struct station_publisher *p);
+
+// Ends the open batches, because the connection has ended.
 void station_outbox_lose(struct station_publisher *p);
+
 bool station_outbox_is_open(const struct station_publisher *p);
 
 // Begins the batches that are due. None may be open.
