@@ -298,6 +298,8 @@ static void publish_at_stop(struct member_register *m, struct register_entry *en
     }
     if (topic->claim.is_join == change->is_join && topic->claim.sent_ms == 0) {
         mark_sent(m, entry);
+        // The others may have missed an event claim that was made during an interruption.
+        register_mark_pending(&m->names, entry, PENDING_ROW);
         publish(m, entry, change);
     }
 }

@@ -9,6 +9,8 @@
 #include "base/util/time_units.h"
 #include "presence/row_absences.h"
 
+enum { QUEUE_READS_PER_GAP = 8 }; // an agent that resumes reads its queue in this part of a gap
+
 // --- Observed changes that the event topic lacks -------------------------------------------------
 
 int changes_find(const struct member_register *m, uint64_t key)
@@ -285,7 +287,13 @@ static bool may_lack_own_leave(const struct member_register *m, const struct reg
         return false;
     }
     // Another publishing agent would have published the leave, and would know of it.
-    return m->facts.has_topic && !agents_has_peer(m, TRAIT_TOPIC);
+    FOR_ENTRIES (other, &m->names) {
+        const bool is_publisher = other != entry && (other->row.traits & TRAIT_TOPIC) != 0;
+        if (is_publisher && other->row.state != NAME_OFFLINE) {
+            return false;
+        }
+    }
+    return m->facts.has_topic;
 }
 
 static struct register_row merged(const struct member_register *m,
@@ -340,6 +348,16 @@ struct register_entry *rows_admit(struct member_register *m, const char *name)
     return register_add(&m->names, name);
 }
 
+// Rule T8: a row that arrives just after an interruption may have waited in a queue, and a lossy
+// transport may have dropped the later ones.
+static bool may_be_stale(const struct member_register *m)
+{
+    if (m->facts.is_ordered) {
+        return false;
+    }
+    return m->facts.now.ns < m->resumed_ns + m->facts.gap_ns / QUEUE_READS_PER_GAP;
+}
+
 void rows_take(struct member_register *m, const struct wire_row *wire)
 {
     struct register_entry *entry = rows_admit(m, wire->name);
@@ -352,9 +370,7 @@ void rows_take(struct member_register *m, const struct wire_row *wire)
         m->peer_progress_ns = m->facts.now.ns;
     }
     const bool is_same = member_row_hash(&row) == member_row_hash(&wire->row);
-    // Rule T8: a row that has waited in a queue during the interruption is no longer confirmed.
-    const bool is_confirmed =
-        wire->is_confirmed && m->facts.now.ns >= m->resumed_ns + m->facts.gap_ns / 2;
+    const bool is_confirmed = wire->is_confirmed && !may_be_stale(m);
     if (row.topic.made_ms != old.topic.made_ms) {
         if (entry->member.is_confirmed && is_confirmed) {
             cover_lost_events(m, entry, &row.topic);
