@@ -235,6 +235,10 @@ static bool note_return(const struct engine *e, struct node *node, const struct 
 static bool is_bare_response(const struct message *m)
 {
 #if CORE_HAS_LEASE
+    // A voter that cannot lead says so with its first vote (rule U2).
+    if (message_is_vote(m)) {
+        return false;
+    }
     return m->type == MESSAGE_RELEASE && m->epoch == 0 && m->lease.next_ms == 0;
 #else
     (void)m;
