@@ -245,6 +245,9 @@ static void check_hearing(struct member_register *m)
     // link went down.
     const int64_t outage_ns = now_ns - m->names.heard_ns;
     m->names.heard_ns = now_ns;
+    if (m->is_hearing) {
+        m->thawed_ns = now_ns;
+    }
     m->is_hearing = true;
     m->resumed_ns = now_ns;
     m->settled_ns = now_ns + m->facts.timeout_ns;

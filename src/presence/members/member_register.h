@@ -88,6 +88,7 @@ struct member_register {
     int64_t stepped_ns;   // the time of the last step with a link; 0: none
     int64_t requested_ns; // when request_ack() was last called
     int64_t resumed_ns;   // the end of the last interruption
+    int64_t thawed_ns;    // when its last stall ended; 0: it has had none
     int64_t settled_ns;   // the end of the first timeout after the last interruption
     int64_t caught_up_ns; // until this time, other agents may have rows that this one has missed
     // When another agent's row last brought a change that this one has observed.

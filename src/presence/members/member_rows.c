@@ -348,14 +348,14 @@ struct register_entry *rows_admit(struct member_register *m, const char *name)
     return register_add(&m->names, name);
 }
 
-// Rule T8: a row that arrives just after an interruption may have waited in a queue, and a lossy
+// Rule T8: a row that arrives just after a stall may have waited in a queue, and a lossy
 // transport may have dropped the later ones.
 static bool may_be_stale(const struct member_register *m)
 {
-    if (m->facts.is_ordered) {
+    if (m->facts.is_ordered || m->thawed_ns == 0) {
         return false;
     }
-    return m->facts.now.ns < m->resumed_ns + m->facts.gap_ns / QUEUE_READS_PER_GAP;
+    return m->facts.now.ns < m->thawed_ns + m->facts.gap_ns / QUEUE_READS_PER_GAP;
 }
 
 void rows_take(struct member_register *m, const struct wire_row *wire)
