@@ -308,9 +308,16 @@ static void respond(struct alert_sender *s, const struct alert_facts *facts,
         respond_to_plain_member(s, facts, request, effects);
         return;
     }
+    if (!is_able) {
+        return;
+    }
+    if (s->has_sender_role) {
+        send_receipt(s, facts, effects);
+        return;
+    }
     // AL3: the sender of a delivery that the requester has missed may have restarted since.
     const bool knows_later = lead_over_ns(s, facts, request) > alert_precision_ns(&facts->times);
-    if (is_able && (s->has_sender_role || (s->last.is_known && knows_later))) {
+    if (s->last.is_known && knows_later) {
         send_receipt(s, facts, effects);
     }
 }
