@@ -192,7 +192,7 @@ TEST(own_backlog_loses_no_message_and_ends_no_connection)
     for (int i = 0; i < BACKLOG; i++) {
         RUN(b, actor_client_publish(b.client, "t/numbered", &i, sizeof i, 0) == ACTOR_OK);
     }
-    actor_client_publish(b.client, "t/last", "x", 1, ACTOR_PUBLISH_ACKED);
+    RUN(b, actor_client_publish(b.client, "t/last", "x", 1, ACTOR_PUBLISH_ACKED) == ACTOR_OK);
     RUN(b, actor_client_unacked(b.client) == 0);
     actor_client_set_timeout(a.client, NS_PER_S);
     actor_client_publish(a.client, "t/last", "x", 1, ACTOR_PUBLISH_ACKED);
