@@ -397,8 +397,10 @@ def upgrade(site: Site) -> None:
     guest.run("systemctl enable --now actord actord-role@alone")
     guest.run("dpkg -i actord_*.deb")
     wait("the role after the upgrade", 60, lambda: guest.succeeds("systemctl is-active actord-role@alone.target"))
-    programs = guest.run("for pid in $(pgrep '^actor(d|ctl)'); do readlink /proc/$pid/exe; done")
-    check(set(programs.split("\n")) == {"/usr/bin/actord", "/usr/bin/actorctl"}, f"these run: {programs}")
+    # actorctl forks to run systemctl, so a process may end or become that program between the two commands.
+    programs = guest.run("for pid in $(pgrep '^actor(d|ctl)'); do readlink /proc/$pid/exe || true; done")
+    ours = {program for program in programs.split("\n") if "actor" in program}
+    check(ours == {"/usr/bin/actord", "/usr/bin/actorctl"}, f"these run: {programs}")
 
 
 def quick_start(site: Site) -> None:
