@@ -696,7 +696,7 @@ static long size_of(const char *file)
 {
     struct stat status;
     ck_assert_int_eq(stat(file, &status), 0);
-    return status.st_size;
+    return (long)status.st_size;
 }
 
 static void flip_bit(const char *name, long offset)
