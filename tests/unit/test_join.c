@@ -728,6 +728,51 @@ TEST(m5_who_listens_introduces_itself_once)
     expect(s, "3.250 > vers asks\n");
 }
 
+// A mass start: this node joins at 1, and receives an `init` before it knows any other node. Its
+// response is due at 2.
+static void receive_the_first_init(void)
+{
+    script_draws(s, (double[]){0, 0.5}, 2);
+    at(s, 1);
+    link_up(s);
+    at(s, 1.25);
+    hear_init(s, "x00");
+}
+
+static void meet_and_run_to_the_response(int others)
+{
+    char name[16];
+    for (int i = 0; i < others; i++) {
+        snprintf(name, sizeof name, "x%02d", i);
+        hear_vers(s, name, 5);
+    }
+    forget(s);
+    at(s, 2.4);
+}
+
+TEST(m5_a_response_to_an_init_is_sent_if_the_group_stays_small)
+{
+    receive_the_first_init();
+    meet_and_run_to_the_response(31);
+    expect(s, "2.000 > vers\n");
+}
+
+TEST(m5_a_response_to_an_init_is_omitted_if_the_group_has_become_large)
+{
+    receive_the_first_init();
+    meet_and_run_to_the_response(32);
+    expect(s, "");
+}
+
+TEST(m5_a_response_to_an_init_is_kept_if_it_also_carries_a_new_preference)
+{
+    receive_the_first_init();
+    take_input(s, (struct input){.type = INPUT_PREFERENCE, .preference.prefer = 1});
+    hear_init(s, "x01");
+    meet_and_run_to_the_response(32);
+    expect(s, "2.000 > vers prefer 1\n");
+}
+
 // --- J5: the later one -------------------------------------------------------------------------
 
 CASE("J5: the later one");

@@ -110,6 +110,8 @@ struct vers_schedule {
     int64_t introduce_ns; // when to announce this node to newcomers (rule M1)
     // Send a status message just before this node's next message about who leads (rule M1).
     bool introduce;
+    // The only reason for introduce_ns is an `init` that this node received while it was listening.
+    bool is_greeting;
     int64_t last_vers_ns;
     // When this node last announced that it cannot lead, or that it hands leadership to a
     // successor.

@@ -8,6 +8,7 @@
 void vers_cancel_all(struct engine *e)
 {
     e->vers.vers_ns = e->vers.introduce_ns = NEVER;
+    e->vers.is_greeting = false;
 }
 
 void vers_init(struct engine *e)
@@ -65,8 +66,7 @@ static struct message *introduce(struct engine *e, struct effects *fx)
 {
     struct message *m = emit_vers(e, fx);
     e->vers.last_vers_ns = e->now_ns;
-    e->vers.vers_ns = NEVER;
-    e->vers.introduce_ns = NEVER;
+    vers_cancel_all(e);
     e->vers.introduce = false;
     return m;
 }
@@ -98,6 +98,12 @@ int64_t vers_due_ns(const struct engine *e)
 
 void vers_send_due(struct engine *e, struct effects *fx)
 {
+    // The first `init` messages of a mass start arrive before the group is known to be large. A
+    // greeting from every node would fill the broker's queue ahead of the first beacon (rule M5).
+    if (e->vers.is_greeting && e->now_ns >= e->vers.introduce_ns && group_is_large(e)) {
+        e->vers.introduce_ns = NEVER;
+        e->vers.is_greeting = false;
+    }
     if (e->now_ns >= vers_due_ns(e)) {
         vers_send(e, fx);
     }
@@ -105,6 +111,7 @@ void vers_send_due(struct engine *e, struct effects *fx)
 
 void vers_introduce_soon(struct engine *e)
 {
+    e->vers.is_greeting = false;
     if (e->vers.introduce_ns == NEVER) {
         int64_t from_ns = later(e->now_ns, e->suspend.quiet_until_ns);
         e->vers.introduce_ns = from_ns + random_delay_ns(e);
@@ -120,8 +127,11 @@ void vers_introduce_to_newcomer(struct engine *e)
     bool listens = e->join.phase == PHASE_LISTENING && e->join.listen_end_ns != NEVER;
     bool is_on_ring = e->self.enabled && ring_find(&e->turn.ring, SELF) >= 0;
     bool has_no_turn = !is_ready(e) && (is_on_ring || has_promised_heartbeat(e));
-    if ((listens && !group_is_large(e)) || has_no_turn) {
+    if (has_no_turn) {
         vers_introduce_soon(e);
+    } else if (listens && !group_is_large(e) && e->vers.introduce_ns == NEVER) {
+        vers_introduce_soon(e);
+        e->vers.is_greeting = true;
     }
     e->vers.introduce = true;
 }
@@ -152,6 +162,7 @@ void vers_introduce_if_unlisted(struct engine *e)
         may_introduce = e->self.enabled;
         from_ns = later(from_ns, e->vers.last_vers_ns + 2 * e->params.gap_ns);
     }
+    e->vers.is_greeting &= !may_introduce;
     if (may_introduce && e->vers.introduce_ns > from_ns + span_ns) {
         e->vers.introduce_ns = from_ns + random_up_to_ns(e, span_ns);
     }
