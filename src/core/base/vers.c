@@ -102,7 +102,6 @@ void vers_send_due(struct engine *e, struct effects *fx)
     // greeting from every node would fill the broker's queue ahead of the first beacon (rule M5).
     if (e->vers.is_greeting && e->now_ns >= e->vers.introduce_ns && group_is_large(e)) {
         e->vers.introduce_ns = NEVER;
-        e->vers.is_greeting = false;
     }
     if (e->now_ns >= vers_due_ns(e)) {
         vers_send(e, fx);
@@ -127,11 +126,9 @@ void vers_introduce_to_newcomer(struct engine *e)
     bool listens = e->join.phase == PHASE_LISTENING && e->join.listen_end_ns != NEVER;
     bool is_on_ring = e->self.enabled && ring_find(&e->turn.ring, SELF) >= 0;
     bool has_no_turn = !is_ready(e) && (is_on_ring || has_promised_heartbeat(e));
-    if (has_no_turn) {
+    if (has_no_turn || (listens && !group_is_large(e) && e->vers.introduce_ns == NEVER)) {
         vers_introduce_soon(e);
-    } else if (listens && !group_is_large(e) && e->vers.introduce_ns == NEVER) {
-        vers_introduce_soon(e);
-        e->vers.is_greeting = true;
+        e->vers.is_greeting = !has_no_turn;
     }
     e->vers.introduce = true;
 }
