@@ -746,7 +746,9 @@ TEST(very_many_groups_begin_in_eight_batches, .loops = 2)
         ck_assert_int_eq(actor_new(&actors[i], node, config, on_event, NULL), ACTOR_OK);
     }
     opened.host_ops->up(opened.host);
-    wake_in_time(); // for the lease message that directly follows each `init`
+    // A lease message directly follows each `init`. Those may lie across two steps as well.
+    ahead_ns += 35 * MS;
+    wake_in_time();
     for (const struct link_group *handle = node->group_table.first; handle != NULL;
          handle = handle->next) {
         const struct link_group *first = node->group_table.first;
