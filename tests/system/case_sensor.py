@@ -31,6 +31,10 @@ def count_polls(sensor: Node) -> int:
     return list(sensor.log).count("polling the sensor")
 
 
+def last_leader(sensor: Node) -> str:
+    return next((line for line in reversed(list(sensor.log)) if line.startswith("leader: ")), "")
+
+
 def await_poller(world: World, sensors: Sequence[Node], seconds: float = 15) -> Node:
     """Returns the next of these programs to poll."""
     before = [count_polls(sensor) for sensor in sensors]
@@ -40,6 +44,8 @@ def await_poller(world: World, sensors: Sequence[Node], seconds: float = 15) -> 
 
 
 def check_keeps_polling(world: World, poller: Node, other: Node, seconds: float) -> None:
+    # The callback runs in the library's thread, so its line may follow the program's first poll.
+    world.wait(f"the callback that makes {poller.name} the leader", 1, lambda: last_leader(poller) == "leader: me")
     seen, polls = len(poller.log), count_polls(other)
     wait_until(now() + seconds)
     changes = [line for line in poller.log[seen:] if line.startswith("leader: ")]
