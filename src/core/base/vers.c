@@ -126,9 +126,12 @@ void vers_introduce_to_newcomer(struct engine *e)
     bool listens = e->join.phase == PHASE_LISTENING && e->join.listen_end_ns != NEVER;
     bool is_on_ring = e->self.enabled && ring_find(&e->turn.ring, SELF) >= 0;
     bool has_no_turn = !is_ready(e) && (is_on_ring || has_promised_heartbeat(e));
-    if (has_no_turn || (listens && !group_is_large(e) && e->vers.introduce_ns == NEVER)) {
+    if (has_no_turn) {
         vers_introduce_soon(e);
-        e->vers.is_greeting = !has_no_turn;
+    } else if (listens && !group_is_large(e) && e->vers.introduce_ns == NEVER) {
+        // An introduction that is already scheduled keeps its own reason.
+        vers_introduce_soon(e);
+        e->vers.is_greeting = true;
     }
     e->vers.introduce = true;
 }
