@@ -119,7 +119,11 @@ class SiteFaults(Troubles):
         def all_are_added() -> bool:
             missing = [name for name in NAMES if not self.group.is_ready(name)]
             for name in missing:
-                self.group.change("add", name, self.somebody(but=name))
+                # No member is ready during an election, and an `add` would make each voter an observer.
+                by = self.somebody(but=name)
+                members = api.ask(self.group.agents[by].socket, "/v1/groups/g/strict")[1]["members"]
+                if all(member["name"] != name for member in members):
+                    self.group.change("add", name, by)
             return not missing
 
         self.group.world.wait("all members", RECOVERY_S, all_are_added)
