@@ -202,6 +202,20 @@ def strict_members(world: World) -> None:
     check(len(ask(nodes[0], "strict", "status")["members"]) == 3, "it has gone")
 
 
+@case(seconds=6)
+def strict_add_makes_an_observer(world: World) -> None:
+    """An add takes a voter's vote away. In a pair, only a promote gives it back."""
+    nodes = members(world, "ab", expect=2, election=LONG_ELECTION)
+    first = leader(world).node
+    second = next(node for node in nodes if node is not first)
+    for action, role in (("add", "observer"), ("promote", "voter")):
+        done = ctl(first, "strict", action, second.name)
+        check(done.returncode == 0, done.stderr)
+        wait_until(now() + 2 * LONG_ELECTION)  # the leader considers a promotion ten times in each election timeout
+        roles = {member["name"]: member["role"] for member in ask(first, "strict", "status")["members"]}
+        check(roles == {first.name: "voter", second.name: role}, roles)
+
+
 @case(seconds=12)
 def strict_cut(world: World) -> None:
     """A leader that is cut off leads no longer than its lease; the others go on, and it follows them after the
