@@ -78,6 +78,32 @@ def store_damaged_wal_does_not_vote(world: World) -> None:
     world.await_word(b, "has caught up$")
 
 
+@case(seconds=20)
+def store_damaged_wal_in_majority(world: World) -> None:
+    """Each damaged voter says why there is no leader, and the manual's remedy keeps the intact voter's data."""
+    nodes = members(world, "abc", store=True)
+    settle_members(world, nodes)
+    store_marker(nodes[0])
+    for node in nodes:
+        check_marker(node)
+    for node in nodes:
+        node.kill()
+    for name in "bc":
+        damage_marker(world, name)
+    damaged = members(world, "bc", store=True)
+    (intact,) = members(world, "a", store=True)
+    for node in (intact, *damaged):
+        world.wait("warning", 30, lambda node=node: node.said("no leader is elected yet: 3 of 3 voters reachable"))
+        shown = ctl(node, "strict", "status").stdout
+        check(("store has lost data" in shown) == (node in damaged), shown)
+    check(ctl(intact, "strict", "solo", "--lose-quorum").returncode == 0, "the intact voter cannot continue alone")
+    for node in damaged:
+        check(ctl(node, "strict", "reset", "--delete").returncode == 0, f"{node.name} cannot be reset")
+    await_voters(world, [intact, *damaged])
+    for node in damaged:
+        check_marker(node)
+
+
 @case(seconds=4)
 def store_damaged_wal_stops_sole_voter(world: World) -> None:
     """The agent and a restore refuse the store until the operator accepts the loss."""

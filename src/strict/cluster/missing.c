@@ -103,10 +103,14 @@ static void describe_members(const struct membership *m, const struct raft_membe
         snprintf(report->waits_for, sizeof report->waits_for,
                  "this node was replaced, and waits for the leader to add it again");
     } else {
+        // Only a leader learns of another member's lost data, so each member reports its own.
+        bool has_lost_data = raft_is_catching_up(replica_raft(m->config.replica));
         snprintf(report->waits_for, sizeof report->waits_for,
-                 "%s: %" PRIu32 " of %" PRIu32 " voters reachable, %" PRIu32 " needed",
+                 "%s: %" PRIu32 " of %" PRIu32 " voters reachable, %" PRIu32 " needed%s",
                  reachable > voters / 2 ? "no leader is elected yet" : "no quorum", reachable,
-                 voters, voters / 2 + 1);
+                 voters, voters / 2 + 1,
+                 has_lost_data ? "; this member's store has lost data, so its vote may not count"
+                               : "");
     }
 }
 
