@@ -122,7 +122,10 @@ def members_serf(world: World) -> None:
     stays until somebody removes it: then it is lost. One that ends has left, and its tag goes. Both
     return."""
     cluster = start_agents(world, "abc")
-    nodes = world.group("abc", "--tag", "site=north", "--keepalive", "30")  # no heartbeats (H5) race with the tag
+    # Only the tag may reveal the death of b. So there are no heartbeats (H5), and b holds no lease (L1).
+    options = ("--tag", "site=north", "--keepalive", "30")
+    nodes = [world.node(name, "--value", str(10 * rank), *options, *["--never"] * (name == "b"))
+             for rank, name in enumerate("abc")]
     world.await_all_tagged(nodes)
     for node in nodes:
         check_said(world, others_of(world, node), node.name, 0, "new")
