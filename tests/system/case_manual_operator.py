@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Runs the code blocks of doc/roles.md, services.md, transports.md and security.md.
+"""Runs the code blocks of doc/roles.md, election.md, services.md, transports.md and security.md.
 
 tests/systemd and tests/installation/package run the blocks that need systemd or a fresh system."""
 
@@ -17,8 +17,6 @@ from clock import check, deadline, now
 from ctl import ACTORCTL, await_socket, require_ctl
 from processes import ACTORD, Node, copy_program, free_port
 from world import STEADY, World
-
-GROUPS = "group gateway { }\ngroup backup { }\n"
 
 
 class Host:
@@ -115,7 +113,7 @@ def manual_run_and_cron(world: World) -> None:
     log = world.dir / "gateway.log"
     hosts = [Host(world, name) for name in "ab"]
     for host in hosts:
-        host.config.write_text(f'transport = "{world.url}"\n{GROUPS}')
+        host.config.write_text(f'transport = "{world.url}"\nprofile = minimal\n{manual.block("election-groups")}')
         host.install("backup", "echo saved")
         stop = f"echo stop {host.name} >>{log}; exit"
         host.install("gateway", f"trap '{stop}' TERM; echo start {host.name} >>{log}; sleep 60 & wait")
