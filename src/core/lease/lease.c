@@ -677,6 +677,9 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
             yield(e, UNTAG_HANDOVER, m->node, fx);
         } else if (is_heartbeat && m->epoch >= lease->epoch && !is_stale) {
             handle_rival(e, sender, m, fx);
+        } else if (is_heartbeat && support_shows_successor(e, m)) {
+            emit_note(fx, NOTE_OTHER_LEADER, m->node);
+            yield(e, UNTAG_HANDOVER, m->node, fx);
         } else if (m->type == MESSAGE_RELEASE) {
             handle_release(e, sender, m, fx);
         } else if (is_heartbeat || is_claim) {

@@ -134,3 +134,21 @@ bool support_exceeds(const struct engine *e, node_id rival, const struct message
     }
     return own > support_of(heartbeat);
 }
+
+bool support_shows_successor(const struct engine *e, const struct message *heartbeat)
+{
+    // An older leader has not replaced this one.
+    if (heartbeat->epoch <= e->lease.first_epoch) {
+        return false;
+    }
+    // Under voting the votes decide, and a passive leader displaces none.
+    if (is_voting(e) || heartbeat->lease.passive) {
+        return false;
+    }
+    if (support_of(heartbeat) < SUPPORT_BACKED) {
+        return false;
+    }
+    // A rival that receives this leader's new epoch has yielded within one round trip.
+    int64_t round_trip_ns = 2 * e->params.gap_ns;
+    return e->now_ns - e->lease.confirmed_ns > round_trip_ns;
+}
