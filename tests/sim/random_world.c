@@ -166,10 +166,11 @@ static bool is_aimed(struct prng *chance, const struct climate *climate, enum de
 // happens.
 static enum deed draw_deed(struct prng *chance, const struct climate *climate)
 {
-    uint64_t deeds = climate->deeds >= DEED_BIT(DEED_PART)   ? DEEDS
-                     : climate->deeds >= DEED_BIT(DEED_DEAF) ? DEED_PART
-                     : climate->deeds >= DEED_BIT(DEED_STOP) ? DEED_DEAF
-                                                             : DEED_STOP;
+    uint64_t deeds = climate->deeds >= DEED_BIT(DEED_UNHEARD) ? DEEDS
+                     : climate->deeds >= DEED_BIT(DEED_PART)  ? DEED_UNHEARD
+                     : climate->deeds >= DEED_BIT(DEED_DEAF)  ? DEED_PART
+                     : climate->deeds >= DEED_BIT(DEED_STOP)  ? DEED_DEAF
+                                                              : DEED_STOP;
     enum deed deed = (enum deed)prng_below(chance, deeds);
     while (climate->aimed && (climate->deeds & DEED_BIT(deed)) == 0) {
         deed = (enum deed)prng_below(chance, deeds);
@@ -361,6 +362,9 @@ static bool is_possible(const struct lot_state *s, const struct act *act)
         return !s->parted;
     case DEED_JOIN:
         return s->parted;
+    case DEED_UNHEARD:
+    case DEED_HEARD:
+        return true;
     case DEEDS:
         break;
     }
@@ -398,6 +402,27 @@ static void lie(const struct lot *lot, const struct lot_state *s, const struct a
     for (int i = 0; i < lot->nodes; i++) {
         if ((act->value >> i & 1) != 0 && i != act->node && s->up[i] && world_is_up(world, i)) {
             world_notify_presence(world, act->node, i, false);
+        }
+    }
+}
+
+// About two in three of these faults hit the steady leader.
+static void lose_messages(const struct lot *lot, const struct act *act, struct world *world)
+{
+    int node = act->node;
+    for (int i = 0; i < lot->nodes && act->value > 0; i++) {
+        if (world_steady_until_ns(world, i) > world_now_ns(world)) {
+            node = i;
+        }
+    }
+    world_set_receive_only(world, node, true);
+}
+
+static void deliver_messages(const struct lot *lot, struct world *world)
+{
+    for (int i = 0; i < lot->nodes; i++) {
+        if (world_is_receive_only(world, i)) {
+            world_set_receive_only(world, i, false);
         }
     }
 }
@@ -464,6 +489,12 @@ static void carry_out(const struct lot *lot, struct lot_state *s, const struct a
         s->parted = act->deed == DEED_PART;
         part(lot, s->parted ? act->value : 0, world);
         break;
+    case DEED_UNHEARD:
+        lose_messages(lot, act, world);
+        break;
+    case DEED_HEARD:
+        deliver_messages(lot, world);
+        break;
     case DEEDS:
         break;
     }
@@ -485,7 +516,8 @@ void lot_act(const struct lot *lot, struct lot_state *state, const struct act *a
 
 void lot_mend(const struct lot *lot, struct lot_state *state, struct world *world)
 {
-    static const enum deed mends[] = {DEED_THAW, DEED_BACK, DEED_BROKER_BACK, DEED_HEAL, DEED_JOIN};
+    static const enum deed mends[] = {DEED_THAW, DEED_BACK, DEED_BROKER_BACK,
+                                      DEED_HEAL, DEED_JOIN, DEED_HEARD};
     for (size_t i = 0; i < sizeof mends / sizeof *mends; i++) {
         for (int node = 0; node < lot->nodes; node++) {
             const struct act act = {0, mends[i], node, 0, 0};
@@ -496,10 +528,10 @@ void lot_mend(const struct lot *lot, struct lot_state *state, struct world *worl
 
 // --- Telling -----------------------------------------------------------------------------------
 
-static const char *const deed_names[] = {"start",       "kill",   "freeze", "thaw", "set",
-                                         "disable",     "enable", "cut",    "back", "broker-dies",
-                                         "broker-back", "split",  "heal",   "stop", "give",
-                                         "lie",         "deaf",   "hears",  "part", "join"};
+static const char *const deed_names[] = {
+    "start", "kill",        "freeze",      "thaw",  "set",     "disable", "enable", "cut",
+    "back",  "broker-dies", "broker-back", "split", "heal",    "stop",    "give",   "lie",
+    "deaf",  "hears",       "part",        "join",  "unheard", "heard"};
 
 static double seconds(int64_t ns)
 {

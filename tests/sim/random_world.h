@@ -30,6 +30,8 @@ enum deed {
     DEED_HEARS,
     DEED_PART, // the channel of views is in two parts
     DEED_JOIN,
+    DEED_UNHEARD, // the messages of the steady leader, or else of the node, are lost
+    DEED_HEARD,   // no node's messages are lost any more
     DEEDS
 };
 

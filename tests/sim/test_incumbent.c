@@ -6,6 +6,7 @@
 #include "sim/world/world.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum { NODES_MAX = 4 };
 enum fault { FAULT_CUT, FAULT_FREEZE, FAULT_RESTART_CUT_OFF, FAULTS };
@@ -45,6 +46,7 @@ static void run_for_ms(int64_t span_ms)
 
 static void open_world(uint64_t seed, int lease_s)
 {
+    memset(roles_ended, 0, sizeof roles_ended);
     world = world_new(&(struct world_config){.seed = seed,
                                              .params = params_default,
                                              .latency = {.max_ns = 100 * NS_PER_MS},
@@ -141,6 +143,23 @@ TEST(leader_stays_after_its_backer_has_left, .loops = 6)
     run_for_ms(60000);
     expect_leader_to_stay(FAULT_CUT, (leader + 1 + (_i + 1 + _i / 3) % 3) % 4, 10000);
     ck_assert_int_eq(leader_besides(-1), leader);
+    world_free(world);
+}
+
+TEST(leader_that_cannot_send_yields_and_its_successor_stays, .loops = GROUPS)
+{
+    open_group(&groups[_i], (uint64_t)_i + 1);
+    int leader = leader_besides(-1);
+    world_set_receive_only(world, leader, true);
+    run_for_ms(2000 * groups[_i].lease_s + 8000);
+    int successor = leader_besides(leader);
+    ck_assert_int_ge(successor, 0);
+    ck_assert_int_eq(leader_besides(successor), -1);
+
+    world_set_receive_only(world, leader, false);
+    run_for_ms(60000);
+    ck_assert_int_eq(roles_ended[successor], 0);
+    ck_assert_int_eq(leader_besides(successor), -1);
     world_free(world);
 }
 

@@ -849,6 +849,21 @@ static void i24_deposed_by_one_that_returns(bool broken)
     report_plain(0, EVENT_UNSTEADY);
 }
 
+// In the twin, no third member can back the successor.
+static void i25_leads_beside_its_successor(bool broken)
+{
+    rules.waived = ~(1u << INVARIANT_I25);
+    begin(broken ? 3 : 2);
+    pass(60);
+    lead_steadily(0);
+    world_set_receive_only(w, 0, true);
+    tell(WORLD_RECEIVE_ONLY, 0, NULL);
+    pass(5);
+    lead_steadily(1);
+    pass(15);
+    lead_steadily(0);
+}
+
 // A presence notification has allowed the successor to begin.
 static void i17_of_one_that_has_woken(bool broken)
 {
@@ -1343,6 +1358,7 @@ static const struct {
     {INVARIANT_I19, i19_no_steady_leader},
     {INVARIANT_I20, i20_the_same_epoch_again},
     {INVARIANT_I24, i24_deposed_by_one_that_returns},
+    {INVARIANT_I25, i25_leads_beside_its_successor},
     {INVARIANT_I18, i18_nobody_leads},
     {INVARIANT_I11, i11_left_out},
     {INVARIANT_I11, i11_never_let_in},

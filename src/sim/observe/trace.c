@@ -102,6 +102,10 @@ static const char *action_text(enum world_event_type type)
         return "back";
     case WORLD_SEND_ONLY:
         return "deaf";
+    case WORLD_RECEIVE_ONLY:
+        return "unheard";
+    case WORLD_SENDS_AGAIN:
+        return "heard";
     case WORLD_VIEW_CHANNEL_SPLIT:
         return "parted";
     case WORLD_RECEIVES_AGAIN:

@@ -8,7 +8,7 @@ const char *invariant_name(enum invariant invariant)
 {
     static const char *const names[] = {"I1",  "I2",  "I3",  "I4",  "I5",  "I6",  "I7",
                                         "I8",  "I10", "I11", "I12", "I13", "I14", "I15",
-                                        "I16", "I17", "I18", "I19", "I20", "I24"};
+                                        "I16", "I17", "I18", "I19", "I20", "I24", "I25"};
     return names[invariant];
 }
 
@@ -211,6 +211,7 @@ static void on_event(struct referee *r, int node, const struct event *event)
         break;
     case EVENT_STEADY:
         observe_steady(r, node, world_time_of(r->world, node, event->until_ns), event->epoch);
+        check_receive_only_leader(r, node);
         break;
     case EVENT_UNSTEADY:
         observe_unsteady(r, node, event->reason);
@@ -247,6 +248,7 @@ static void reset_node(struct referee *r, int node)
         .counts_ns = r->now_ns,
         .cut_ns = cut_ns,
         .send_only = node_state->send_only,
+        .receive_only = node_state->receive_only,
         .cycle_ns = node_state->cycle_ns,
         .gap_ns = node_state->gap_ns,
         .params = node_state->params,
@@ -305,8 +307,11 @@ static void on_send_only(struct referee *r, int node)
     }
     // A node that could send but not receive gets one more turn to recover. Its peers ignore it
     // until one of its broadcasts proves that it receives again (rule F6).
-    int64_t trusted_ns = node_state->send_only ? r->config.params.cycle_ns + gaps_ns(r, 25) : 0;
+    // A node whose messages were lost may likewise ignore the others.
+    bool was_one_way = node_state->send_only || node_state->receive_only;
+    int64_t trusted_ns = was_one_way ? r->config.params.cycle_ns + gaps_ns(r, 25) : 0;
     node_state->send_only = world_is_send_only(r->world, node);
+    node_state->receive_only = world_is_receive_only(r->world, node);
     node_state->met_ns = r->now_ns + merge_bound_ns(r) + trusted_ns;
     r->index_check_ns = node_state->met_ns;
 }
@@ -391,6 +396,8 @@ static void on_change(struct referee *r, const struct world_event *world_event)
     case WORLD_RECONNECTED:
     case WORLD_SEND_ONLY:
     case WORLD_RECEIVES_AGAIN:
+    case WORLD_RECEIVE_ONLY:
+    case WORLD_SENDS_AGAIN:
         on_send_only(r, world_event->node);
         break;
     case WORLD_VIEW_CHANNEL_SPLIT:

@@ -37,6 +37,7 @@ enum invariant {
     // A new steady leader's epoch (fencing token) is not higher than all earlier ones.
     INVARIANT_I20,
     INVARIANT_I24, // the fault of one member has ended the role of a healthy steady leader
+    INVARIANT_I25, // a steady leader that cannot send keeps its role beside its successor
     INVARIANTS
 };
 

@@ -53,6 +53,8 @@ struct handover handover_after(struct referee *r, const struct world_event *worl
     case WORLD_VIEW_CHANNEL_SPLIT:
     case WORLD_SEND_ONLY:
     case WORLD_RECEIVES_AGAIN:
+    case WORLD_RECEIVE_ONLY:
+    case WORLD_SENDS_AGAIN:
     case WORLD_LINK_UP:
     case WORLD_LINK_DOWN:
     case WORLD_MOVED:

@@ -66,18 +66,20 @@ int64_t merge_bound_ns(const struct referee *r)
 
 // --- Node state ----------------------------------------------------------------------------------
 
-// Returns whether the node is cut off from the network, or can send but not receive. The invariants
+// Returns whether the node is cut off from the network in at least one direction. The invariants
 // cover only nodes that can reach each other.
 bool is_apart(const struct referee *r, int node)
 {
-    return r->nodes[node].cut_ns != NEVER || r->nodes[node].send_only;
+    return r->nodes[node].cut_ns != NEVER || r->nodes[node].send_only ||
+           r->nodes[node].receive_only;
 }
 
 // Returns whether the node is running and can both send and receive.
 bool is_present(const struct referee *r, int node)
 {
     return world_is_up(r->world, node) && !world_is_frozen(r->world, node) &&
-           !world_is_cut(r->world, node) && !world_is_send_only(r->world, node);
+           !world_is_cut(r->world, node) && !world_is_send_only(r->world, node) &&
+           !world_is_receive_only(r->world, node);
 }
 
 bool is_on(const struct referee *r, int node, const struct partition *partition)

@@ -22,10 +22,11 @@ struct node_state {
     // The check for two leaders ignores this node before this time, to let it catch up with its
     // partition after a network change.
     int64_t met_ns;
-    int64_t ready_ns; // the time since which the node is eligible to lead, or NEVER
-    bool unable;      // running, but not eligible to lead
-    int64_t cut_ns;   // the time since which the node is cut off from the network, or NEVER
-    bool send_only;   // the node can send but receives nothing
+    int64_t ready_ns;  // the time since which the node is eligible to lead, or NEVER
+    bool unable;       // running, but not eligible to lead
+    int64_t cut_ns;    // the time since which the node is cut off from the network, or NEVER
+    bool send_only;    // the node can send but receives nothing
+    bool receive_only; // the node receives, but its messages are lost
     // The node's turn as leader ended while it was frozen, so its next event must report that.
     bool untag_is_overdue;
     // Hashes of the leader rotation and of the leader's name that the node last reported, or 0.
@@ -189,6 +190,8 @@ void observe_settling(struct referee *r, int node);
 // --- referee_steady.c ---
 void observe_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch);
 void observe_unsteady(struct referee *r, int node, enum untag_reason reason);
+// Call after each renewal of the leader's lease.
+void check_receive_only_leader(struct referee *r, int leader);
 // Sets the deadline for a new steady leader after a fault or action on the node. Call it before the
 // partition's `disturbed_ns` is updated for that fault.
 void expect_failover(struct referee *r, int node);

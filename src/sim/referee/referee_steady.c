@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Checks the steady leader, which leads until it fails: there is at most one (invariant I17), a
 // successor takes over in time (invariant I19), each has a higher epoch than the last (invariant
-// I20), and a healthy one stays (invariant I24).
+// I20), a healthy one stays (invariant I24), and one that cannot send yields (invariant I25).
 #include "referee_state.h"
 
 static int64_t latest(int64_t a_ns, int64_t b_ns)
@@ -246,6 +246,51 @@ void observe_unsteady(struct referee *r, int node, enum untag_reason reason)
     }
     r->nodes[node].steady_ns = r->nodes[node].promised_ns = 0;
     partition_of(r, node)->led_ns = r->now_ns;
+}
+
+// --- A leader that cannot send yields (invariant I25) --------------------------------------------
+
+// Returns how long the successor may need to show its backing, or NEVER if no member can back it.
+static int64_t succession_ns(const struct referee *r, int leader, int successor)
+{
+    int witnesses = 0, silent_members = 1;
+    for (int i = 0; i < r->node_count; i++) {
+        if (i == leader || i == successor || r->nodes[i].began_ns == 0) {
+            continue;
+        }
+        if (is_beside(r, i, successor)) {
+            witnesses += world_is_ready(r->world, i);
+        } else {
+            silent_members++;
+        }
+    }
+    if (witnesses == 0) {
+        return NEVER;
+    }
+
+    // The old leader waits two gaps for a response to its new epoch, and then for a heartbeat.
+    return backing_ns(r, silent_members) + gaps_ns(r, 20) + lease_ns(r) / 2 +
+           2 * r->config.latency_max_ns;
+}
+
+void check_receive_only_leader(struct referee *r, int leader)
+{
+    if (!r->nodes[leader].receive_only || !is_reliable(r)) {
+        return;
+    }
+    int successor = find_leader(r, partition_of(r, leader), NOBODY);
+    if (successor == NOBODY) {
+        return;
+    }
+    if (r->nodes[successor].leads_since_ns < r->nodes[leader].leads_since_ns) {
+        return;
+    }
+
+    int64_t since_ns = latest(r->nodes[successor].epoch_ns, partition_of(r, leader)->disturbed_ns);
+    if (r->now_ns - since_ns > succession_ns(r, leader, successor)) {
+        add_violation(r, INVARIANT_I25, "%s cannot send, and still leads beside its successor %s",
+                      name_at(r, leader), name_at(r, successor));
+    }
 }
 
 // --- A new leader takes over in time (invariant I19) ---------------------------------------------

@@ -191,7 +191,7 @@ static void apply_effect(struct world *w, int index, const struct effect *effect
             sim_bond_send(w, index, &effect->send);
         } else if (member->stalled) {
             enqueue(&member->unsent, sim_packet_new(&effect->send));
-        } else if (member->up && !member->cut) {
+        } else if (member->up && !member->cut && !member->receive_only) {
             network_broadcast(w, index, member->partition, &effect->send);
         }
         *needs_ack = true;
@@ -581,6 +581,12 @@ void world_set_send_only(struct world *w, int index, bool send_only)
 {
     w->nodes[index].send_only = send_only;
     emit(w, send_only ? WORLD_SEND_ONLY : WORLD_RECEIVES_AGAIN, index, NULL);
+}
+
+void world_set_receive_only(struct world *w, int index, bool receive_only)
+{
+    w->nodes[index].receive_only = receive_only;
+    emit(w, receive_only ? WORLD_RECEIVE_ONLY : WORLD_SENDS_AGAIN, index, NULL);
 }
 
 void world_split_view_channel(struct world *w, int index, int part)

@@ -67,6 +67,8 @@ enum world_event_type {
     WORLD_RECONNECTED, // the node can send and receive again after WORLD_CUT
     WORLD_SEND_ONLY,   // the node stops receiving but can still send, and is not notified
     WORLD_RECEIVES_AGAIN,
+    WORLD_RECEIVE_ONLY, // the node's messages are lost, but it still receives, and is not notified
+    WORLD_SENDS_AGAIN,
     // The channel for member lists and leases was partitioned; see world_split_view_channel().
     WORLD_VIEW_CHANNEL_SPLIT,
     WORLD_LINK_UP,
@@ -166,6 +168,8 @@ void world_stall(struct world *world, int node, bool stalls);
 // Makes a node send-only: it receives nothing, not even presence notifications, but its messages
 // are delivered.
 void world_set_send_only(struct world *world, int node, bool send_only);
+// Makes a node receive-only: its messages are lost. Needs a world without acknowledgements.
+void world_set_receive_only(struct world *world, int node, bool receive_only);
 // Simulates a network partition that affects only member lists and lease messages: those pass only
 // between nodes with the same `part`. All nodes start in part 0.
 void world_split_view_channel(struct world *world, int node, int part);
@@ -242,6 +246,7 @@ bool world_is_running(const struct world *world, int node); // also true if froz
 bool world_is_frozen(const struct world *world, int node);
 bool world_is_cut(const struct world *world, int node);
 bool world_is_send_only(const struct world *world, int node);
+bool world_is_receive_only(const struct world *world, int node);
 bool world_is_up(const struct world *world, int node); // running, with its link up
 struct voting_status world_voting_status(const struct world *world, int node); // of a running node
 bool world_is_ready(const struct world *world, int node);

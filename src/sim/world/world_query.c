@@ -42,6 +42,11 @@ bool world_is_cut(const struct world *w, int node)
     return w->nodes[node].cut;
 }
 
+bool world_is_receive_only(const struct world *w, int node)
+{
+    return w->nodes[node].receive_only;
+}
+
 bool world_is_send_only(const struct world *w, int node)
 {
     return w->nodes[node].send_only;

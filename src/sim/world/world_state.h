@@ -67,7 +67,7 @@ struct member {
     int64_t keepalive_ns, silence_ns; // 0: those of the world
     bool is_minimal, is_firmware, misses_questions, has_index;
     uint64_t drain_id; // how often the node has lost its shard index (rule S4)
-    bool enabled, frozen, cut, stalled, send_only, up;
+    bool enabled, frozen, cut, stalled, send_only, receive_only, up;
     int partition, part;
     int skew_ppm;
     uint32_t incarnation;        // counts restarts; packets sent before a restart are dropped
