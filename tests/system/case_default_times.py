@@ -53,8 +53,8 @@ def expect_within(subscriber, kind, hosts, since, earliest, latest):
 
 
 def time_after_broker_restart(profile):
-    page = (ROOT / "doc/beacons.md").read_text()
-    found = re.search(r"within (?P<defaults>\d+) s of the restart at the defaults, and within (?P<minimal>\d+) s", page)
+    page = (ROOT / "doc/how-it-works.md").read_text()
+    found = re.search(r"down \| defaults \| (?P<defaults>\d+) s after.*\n\| \| `minimal` \| (?P<minimal>\d+) s", page)
     return max(RECONNECTING, int(found[profile]))
 
 

@@ -12,7 +12,7 @@ import sys
 import manual
 from cases import SERF, case
 from clock import Skip, check, deadline
-from processes import ROOT, Broker, free_port
+from processes import ACTORD, ROOT, Broker, free_port
 from typed_host import TypedHost, broker_places
 from webhook_server import Webhook
 from world import DEFAULTS, World
@@ -103,6 +103,28 @@ def page_of_production(world: World) -> None:
     agent.kill()
     done = server.attempt(re.sub(r"-W \d+", "-W 2", manual.block("production-check")))
     check(done.returncode == 1 and "Timed out" in done.stderr, done)
+
+
+@case(seconds=20, timing=DEFAULTS, slack=0.05)
+def members_with_tls_and_logins(world: World) -> None:
+    """The recipe of doc/beacons.md admits two agents and a program, and no client without a login."""
+    broker = world.broker = Broker(world.dir)
+    world.stack.callback(broker.remove)
+    server, first, second = make_hosts(world, Webhook(world), "broker", "host1", "host2")
+    server.run("mkdir /etc/mosquitto/conf.d\n" + manual.block("members-broker"))
+    broker.config.write_text(server.adapt("user root\ninclude_dir /etc/mosquitto/conf.d\n"))
+    broker.start()
+    for host in (first, second):
+        server.run(f"cp ca.pem {host.name}.password {host.dir}")
+        host.run(manual.block("readme-start") + manual.block("members-host").replace("host1", host.name))
+        host.start_actord()
+    await_output(first, "actorctl members", "host2")
+
+    url = manual.block("members-url").strip()
+    program = first.start(f"exec {ACTORD.parent}/examples/member/sensor program '{url}' office")
+    await_line(world, program, "join: host2")
+    done = server.attempt("mosquitto_pub -h broker.example --cafile ca.pem -t actor/office -n")
+    check("not authorised" in done.stderr, f"a client needs no login: {done}")
 
 
 @case(seconds=20, real_clock=SERF)
