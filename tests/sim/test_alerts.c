@@ -157,6 +157,48 @@ TEST(last_message_becomes_true, .loops = KINDS)
     ck_assert_uint_le((uint64_t)late, (seeds + 499) / 500);
 }
 
+CASE("AL7: slow crash loops");
+
+// The broker runs for longer than `alert-wait` each time, but not until a silent member leaves.
+static void crash_slowly(int seconds)
+{
+    for (const int end = world.now + seconds; world.now < end;) {
+        world.outage = world.now + 2 + draw(5);
+        run_for(world.outage - world.now + 45 + draw(125));
+    }
+}
+
+// A group has only plain members, of which one dies with the broker in three of four worlds.
+TEST(slow_crash_loop_hides_no_death)
+{
+    const uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 140);
+    for (uint64_t seed = first; seed < first + seeds; seed++) {
+        open_world(seed, 2 + (int)(seed % (AGENTS_MAX - 1)));
+        world.member_grace = MEMBER_GRACE;
+        world.latency = draw(4) == 0 ? draw(30) : 0;
+        FOR_AGENTS (a) {
+            a->lag = draw(LAGS);
+            a->has_stations = false;
+        }
+        run_for(2 * INTERVAL);
+
+        const int victim = draw(world.count), began = world.now, before = world.messages;
+        if (draw(4) == 0) {
+            crash_slowly(HOUR);
+            expect(world.messages == before, "short outages of a healthy group are no message");
+            continue;
+        }
+        restart(&world.agents[victim], FOREVER, FILE_KEPT);
+        crash_slowly(INTERVAL);
+        judge_hidden_death(victim, began);
+
+        crash_slowly(draw(HOUR));
+        run_for(QUIET);
+        expect(is_true() && world.last.names == 1U << victim, "the last message names the member");
+        judge_follow_up();
+    }
+}
+
 // --- Single rules --------------------------------------------------------------------------------
 
 CASE("AL1: doubt");
@@ -435,6 +477,37 @@ TEST(broker_in_a_crash_loop_is_told)
     expect(world.messages == 2 && world.last.is_blind, "short times of hearing do not count");
 }
 
+CASE("AL7: undelivered");
+
+TEST(message_after_an_undelivered_alarm_states_the_blindness, .loops = 2)
+{
+    struct agent *a = settle(_i, 1);
+    world.outage = world.now + 4 * WAIT + 1;
+    a->barred = _i == 0 ? world.outage + BACKOFF : 0;
+    run_for(QUIET);
+    expect(is_true() && world.messages == 2 + _i, "an ordinary message follows");
+    expect(world.last.blind_for == (_i == 0 ? 4 * WAIT : 0), "it makes up for a lost alarm");
+
+    world.dead = STATION;
+    run_for(QUIET);
+    expect(world.last.names == STATION && world.last.blind_for == 0, "the next message does not");
+}
+
+CASE("AL7: made up");
+
+TEST(message_of_another_agent_ends_an_undelivered_alarm)
+{
+    struct agent *holder = settle(_i, 2);
+    holder->cut = holder->barred = world.now + QUIET;
+    run_for(2 * QUIET);
+    restart(other_than(holder), FOREVER, FILE_KEPT);
+    run_for(QUIET);
+    expect(world.messages == 4 && is_true(), "the leave, the return, and the other's death");
+    for (int i = 0; i < world.messages; i++) {
+        expect(world.log[i].blind_for == 0, "the other agent has reported the absence");
+    }
+}
+
 CASE("AL7: muted");
 
 TEST(muted_agent_omits_only_its_blindness)
@@ -464,21 +537,70 @@ TEST(dead_name_in_its_grace_is_not_there, .loops = 4)
 
 CASE("AL13: living");
 
+// In the last two runs, another station is missing all the while.
 TEST(message_about_unheard_names_is_followed_once, .loops = 4)
 {
     struct agent *a = settle(_i, 1);
-    world.grace = GRACE;
+    const unsigned missing = _i < 2 ? 0 : STATION << 1;
+    world.dead = missing;
+    run_for(QUIET);
+    const int before = world.messages;
+    world.grace = 2 * GRACE;
     restart(a, 5, FILE_KEPT);
     run_for(QUIET);
-    expect(world.messages == 1, "a grace alone makes no message due");
+    expect(world.messages == before, "a grace alone makes no message due");
+
+    world.dead |= STATION;
     lose_broker(QUIET);
-    run_for(3 * WAIT);
-    expect(world.messages == 3 && world.last.is_provisional, "some stations have yet to report");
+    run_for(INTERVAL);
+    expect(world.messages == before + 1, "the message waits for the unheard station");
+    run_for(CATCH_UP + ASKING);
+    expect(world.messages == before + 2 && world.last.is_provisional,
+           "a station has yet to report");
+    world.dead = missing;
     if (_i % 2 == 0) {
         restart(a, 5, FILE_KEPT);
     }
-    run_for(DAY);
-    expect(world.messages == 4 && !world.last.is_provisional, "one message follows");
+    run_for(QUIET);
+    expect(world.messages == before + 3 && !world.last.is_provisional, "one message follows");
+    expect(world.last.names == missing, "it has only the missing name");
+}
+
+CASE("AL13: healthy");
+
+// The agents' router reboots. In the last two runs, the return of a station is waiting news.
+TEST(healthy_fleet_is_not_doubted, .loops = 4)
+{
+    settle(_i, 2);
+    if (_i >= 2) {
+        world.dead = STATION;
+        run_for(QUIET);
+        world.dead = 0;
+        run_for(5);
+    }
+    const int before = world.messages;
+    world.grace = GRACE;
+    world.outage = world.now + 4 * WAIT;
+    FOR_AGENTS (a) {
+        a->barred = world.outage;
+    }
+    run_for(QUIET);
+    expect(world.messages == before + 1 && !world.last.is_provisional,
+           "one message, when all report");
+    expect(world.last.time < world.outage + INTERVAL, "it does not wait for the whole interval");
+}
+
+CASE("AL13: alarm");
+
+TEST(alarm_does_not_wait_for_unheard_names)
+{
+    struct agent *other = other_than(settle(_i, 2));
+    world.grace = GRACE;
+    world.dead = STATION;
+    world.outage = world.now + 5;
+    restart(other, FOREVER, FILE_KEPT);
+    run_for(5 + NOTICE + WAIT + ASKING + 2 * LAGS);
+    expect(world.messages == 2 && world.last.is_provisional, "the alarm counts the unheard");
 }
 
 // --- News ----------------------------------------------------------------------------------------

@@ -220,6 +220,23 @@ def all_are_there_needs_evidence(world: World) -> None:
     check(headlines == ["g: nobody is missing", "g: all 3 are there"], chat.taken)
 
 
+@case(seconds=40, timing=TOLERANT, long_lease=True)
+def alert_explains_an_undelivered_alarm(world: World) -> None:
+    """The receiver fails together with the broker. The message after their return says why it has come."""
+    world.start_broker()
+    chat = Webhook(world)
+    agent = stored_agent(world, "a", "--alert-wait=5", "--alert-interval=1", f"--on=alert={chat.url}")
+    await_names(world, lambda: chat.taken, [])
+    chat.status = 503
+    world.broker.kill()
+    await_cause(world, agent, "an alert was not delivered to hook 1", 60)
+    world.broker.start()
+    world.wait("the link", 30, lambda: "disconnected" not in ctl(agent, "check").stdout)
+    chat.status = 200
+    text = world.wait("the message", 60, lambda: chat.taken[1:])[0]["text"]
+    check(re.fullmatch(r"g: nobody is missing\. a could not reach the broker for [1-9]\d s\.", text), text)
+
+
 class Smtp(socketserver.StreamRequestHandler):
     def handle(self):
         self.wfile.write(b"220 ready\r\n")

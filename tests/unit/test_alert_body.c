@@ -312,7 +312,23 @@ TEST(name_in_its_grace_is_unheard)
     ck_assert_int_eq(json_integer_value(json_object_get(body, "unheard")), 3);
     ck_assert_int_eq(json_integer_value(json_object_get(body, "missing")), 0);
     change_after(0, 2, NAME_OFFLINE);
-    ck_assert_str_eq(text(), "g: 1 of 4 is missing. New: p2.");
+    ck_assert_str_eq(text(), "g: 1 of 4 is missing. 2 of 4 have not been heard yet. New: p2.");
+}
+
+TEST(unreported_blindness_follows_the_headline)
+{
+    add(2, "p", NAME_ONLINE, NULL);
+    request.unreported_blind_ns = 130 * NS_PER_S;
+    ck_assert_str_eq(text(), "g: all 2 are there. a could not reach the broker for 2 min.");
+    request.has_broker = false;
+    ck_assert_str_eq(text(), "g: all 2 are there. a was cut off for 2 min.");
+
+    request.has_broker = true;
+    change_after(0, 1, NAME_OFFLINE);
+    ck_assert_str_eq(text(),
+                     "g: 1 of 2 is missing. a could not reach the broker for 2 min. New: p1.");
+    request.test = "";
+    ck_assert_ptr_null(strstr(text(), "broker"));
 }
 
 TEST(lists_and_text_are_bounded)

@@ -2,6 +2,7 @@
 #include "alert_body.h"
 
 #include "alert_changes.h"
+#include "base/util/time_units.h"
 
 #include <inttypes.h>
 
@@ -82,26 +83,42 @@ static void survey_reported(struct survey *survey)
 
 // --- Sentences -----------------------------------------------------------------------------------
 
-static void write_headline(struct survey *survey)
+static void write_counts(struct survey *survey)
 {
-    const struct alert_request *request = survey->request;
-    const struct alert_word node = alert_word(request->node);
-    const uint32_t missing = survey->missing.count, unheard = request->names->missing.unheard;
+    const struct alert_set *set = &survey->request->names->missing;
+    const uint32_t missing = survey->missing.count;
     struct alert_text *text = &survey->text;
     // A name that was dropped, that is muted and offline, or that is not back, is not there either.
     const bool are_all_there =
         survey->forgotten.count + survey->excused + survey->leave_pending == 0;
+
     if (missing > 0) {
-        alert_text_add(text, "%" PRIu32 " of %" PRIu32 " %s missing.", missing, survey->total,
+        alert_text_add(text, " %" PRIu32 " of %" PRIu32 " %s missing.", missing, survey->total,
                        missing == 1 ? "is" : "are");
-    } else if (alert_set_is_provisional(&request->names->missing)) {
-        alert_text_add(text, "%" PRIu32 " of %" PRIu32 " %s not been heard yet.", unheard,
-                       survey->total, unheard == 1 ? "has" : "have");
-    } else if (survey->total > 1 && are_all_there) {
-        alert_text_add(text, "all %" PRIu32 " are there.", survey->total);
-    } else {
-        alert_text_add(text, "nobody is missing.");
     }
+    if (alert_set_is_provisional(set)) {
+        alert_text_add(text, " %" PRIu32 " of %" PRIu32 " %s not been heard yet.", set->unheard,
+                       survey->total, set->unheard == 1 ? "has" : "have");
+    }
+    if (missing > 0 || alert_set_is_provisional(set)) {
+        return;
+    }
+
+    if (survey->total > 1 && are_all_there) {
+        alert_text_add(text, " all %" PRIu32 " are there.", survey->total);
+    } else {
+        alert_text_add(text, " nobody is missing.");
+    }
+}
+
+static void write_headline(struct survey *survey)
+{
+    const struct alert_request *request = survey->request;
+    const struct alert_word node = alert_word(request->node);
+    const uint32_t missing = survey->missing.count;
+    struct alert_text *text = &survey->text;
+
+    write_counts(survey);
     if (survey->excused > 0) {
         alert_text_add(text, " %" PRIu32 " muted %s offline.", survey->excused,
                        survey->excused == 1 ? "name is" : "names are");
@@ -111,6 +128,12 @@ static void write_headline(struct survey *survey)
     }
     if (request->lacks_stations) {
         alert_text_add(text, " This omits the stations, which %s does not follow.", node.text);
+    }
+    // AL7: without this sentence, the receiver could not tell why the message has come.
+    if (request->unreported_blind_ns > 0 && alert_shows_changes(request)) {
+        alert_text_add(text, " %s %s for %s.", node.text,
+                       request->has_broker ? "could not reach the broker" : "was cut off",
+                       alert_duration(request->unreported_blind_ns / NS_PER_S).text);
     }
 }
 
@@ -145,7 +168,7 @@ static void write_lists(struct survey *survey)
 
 static void write_blindness(struct alert_text *text, const struct alert_request *request)
 {
-    alert_text_add(text, "%s cannot tell who is missing: %s.", alert_word(request->node).text,
+    alert_text_add(text, " %s cannot tell who is missing: %s.", alert_word(request->node).text,
                    request->blindness);
     if (request->server.text[0] != '\0') {
         alert_text_add(text, " %s %s%s%s.", request->has_broker ? "Broker" : "Transport",
@@ -163,7 +186,7 @@ static void write_text(struct survey *survey)
         alert_text_add(text, "Test from %s%s%s. ", node.text, request->test[0] != '\0' ? ": " : "",
                        alert_word(request->test).text);
     }
-    alert_text_add(text, "%s: ", alert_word(request->group_name).text);
+    alert_text_add(text, "%s:", alert_word(request->group_name).text);
     if (request->blindness != NULL) {
         write_blindness(text, request);
     } else {

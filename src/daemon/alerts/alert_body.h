@@ -17,6 +17,7 @@ struct alert_request {
     const char *blindness;             // why this agent cannot hear, or NULL
     struct alert_word server, failure; // which it cannot hear, and the error; both may be empty
     const char *test;                  // the operator's text, which may be empty; NULL: no test
+    int64_t unreported_blind_ns;       // see struct alert_sender
     bool has_broker;
     bool lacks_stations; // the last message came from an agent that follows them
 };

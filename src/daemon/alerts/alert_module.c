@@ -167,6 +167,7 @@ static char *compose(const struct receiver *to, const struct alert_times *times,
                                     .times = times,
                                     .blindness = register_blindness(group),
                                     .test = test,
+                                    .unreported_blind_ns = to->sender.unreported_blind_ns,
                                     .has_broker = events_link_brokers(group->agent->link).exists,
                                     .lacks_stations =
                                         to->sender.last.set.has_stations && !missing->has_stations};

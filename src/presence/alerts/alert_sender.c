@@ -50,7 +50,7 @@ void alert_set_add(struct alert_set *set, const char *name)
 
 bool alert_set_is_provisional(const struct alert_set *set)
 {
-    return set->count == 0 && set->unheard > 0;
+    return set->unheard > 0;
 }
 
 // Whether the receiver's last message says what this agent would say.
@@ -130,12 +130,25 @@ static int64_t alarm_due_ns(const struct alert_sender *s, const struct alert_tim
     return due_ns;
 }
 
+// AL13: returns how much longer than `alert-wait` a message waits unless it is an alarm. Healthy
+// names report within that time, so the message need not doubt them.
+static int64_t unheard_delay_ns(const struct alert_facts *facts)
+{
+    if (facts->missing.unheard == 0) {
+        return 0;
+    }
+    return MAX(facts->times.interval_ns - facts->times.wait_ns, 0);
+}
+
 static int64_t news_due_ns(const struct alert_sender *s, const struct alert_facts *facts)
 {
     const struct alert_times *times = &facts->times;
     const int64_t spaced_ns = s->last.time_ns + times->interval_ns;
     const int64_t alarm_ns = alarm_due_ns(s, times, facts->news.alarm_ns);
     int64_t other_ns = facts->news.other_ns;
+    if (other_ns != ALERT_NEVER) {
+        other_ns += unheard_delay_ns(facts);
+    }
     // AL13: a message follows when the grace periods have ended, unless an alarm does.
     const bool is_settled = facts->missing.unheard == 0 && alarm_ns == ALERT_NEVER;
     if (alert_set_is_provisional(&s->last.set) && is_settled) {
@@ -158,7 +171,8 @@ static int64_t state_due_ns(const struct alert_sender *s, const struct alert_fac
     const bool is_repeatable = misses_names || facts->news.has_flapping;
     int64_t due_ns = ALERT_NEVER;
     if (s->differs_ns != ALERT_NEVER) {
-        due_ns = MAX(s->differs_ns + times->wait_ns, s->last.time_ns + times->interval_ns);
+        const int64_t wait_ns = times->wait_ns + unheard_delay_ns(facts);
+        due_ns = MAX(s->differs_ns + wait_ns, s->last.time_ns + times->interval_ns);
     } else if (facts->news.alarm_ns == ALERT_NEVER && is_repeatable) {
         due_ns = repeat_due_ns(s, facts);
     }
@@ -210,6 +224,13 @@ static bool knows_more(const struct alert_sender *s, const struct alert_facts *f
     return facts->news.has_past && news_due_ns(s, facts) <= overdue_ns;
 }
 
+// AL7: only the next message after an undelivered alarm about blindness makes up for it.
+static void clear_unreported_blindness(struct alert_sender *s)
+{
+    s->has_failed_blind = false;
+    s->unreported_blind_ns = 0;
+}
+
 static void take_receipt(struct alert_sender *s, const struct alert_facts *facts,
                          const struct alert_tell *receipt, bool is_later)
 {
@@ -227,6 +248,7 @@ static void take_receipt(struct alert_sender *s, const struct alert_facts *facts
     s->last =
         (struct alert_delivery){true, receipt->set, time_ns, s->last.covered_ns, s->last.is_own};
     s->has_sent_blind = false;
+    clear_unreported_blindness(s);
 }
 
 static void on_receipt(struct alert_sender *s, const struct alert_facts *facts,
@@ -401,6 +423,7 @@ static void on_delivered(struct alert_sender *s, const struct alert_facts *facts
     s->last = (struct alert_delivery){s->attempt == ALERT_STATE, s->attempted, now_ns,
                                       s->last.covered_ns, true};
     s->has_sent_blind = s->attempt == ALERT_BLIND;
+    clear_unreported_blindness(s);
     spend(s, &facts->times, now_ns);
     if (s->attempt == ALERT_STATE) {
         s->last.covered_ns = s->attempted_ns;
@@ -422,23 +445,40 @@ static void on_failed(struct alert_sender *s, const struct alert_facts *facts,
     if (s->is_retrying && facts->is_caught_up) {
         send_failure(s, facts, effects);
     }
+    if (s->is_retrying && s->attempt == ALERT_BLIND) {
+        s->has_failed_blind = true;
+    }
     s->attempt = ALERT_NONE;
 }
 
 // --- The timer -----------------------------------------------------------------------------------
 
-// AL7: a short time of hearing, as with a broker in a crash loop, does not end the blindness.
 static void note_hearing(struct alert_sender *s, const struct alert_facts *facts)
 {
-    if (facts->is_hearing) {
-        s->hearing_ns = MIN(s->hearing_ns, facts->times.now_ns);
-        return;
+    s->hearing_ns = MIN(s->hearing_ns, facts->times.now_ns);
+    if (s->has_failed_blind) {
+        s->unreported_blind_ns = s->hearing_ns - s->blind_ns;
     }
-    if (s->hearing_ns <= facts->times.now_ns - facts->times.wait_ns) {
+
+    // The number of unheard names may be outdated until the agent has caught up.
+    if (facts->is_caught_up && facts->missing.unheard == 0) {
+        s->awaits_members = false;
+    }
+}
+
+// AL7: a short time of hearing, as with a broker in a crash loop, does not end the blindness.
+static void note_blindness(struct alert_sender *s, const struct alert_facts *facts)
+{
+    const bool has_heard_enough = s->hearing_ns <= facts->times.now_ns - facts->times.wait_ns;
+    if (has_heard_enough && !s->awaits_members) {
         s->blind_ns = facts->times.now_ns;
-        s->has_sent_blind = false;
+        s->has_sent_blind = s->has_failed_blind = false;
     }
     s->hearing_ns = ALERT_NEVER;
+
+    // Each reconnection restarts the wait for a silent member, so a slow crash loop would hide its
+    // death. A station agent does not wait, because a healthy fleet takes minutes to report.
+    s->awaits_members = !facts->missing.has_stations;
 }
 
 // AL7: blind agents cannot agree on a sender, so each decides by what it knew before.
@@ -545,7 +585,11 @@ static void on_timer(struct alert_sender *s, const struct alert_facts *facts,
 {
     const int64_t now_ns = facts->times.now_ns;
     effects->deadline_ns = ALERT_NEVER;
-    note_hearing(s, facts);
+    if (facts->is_hearing) {
+        note_hearing(s, facts);
+    } else {
+        note_blindness(s, facts);
+    }
     if (s->attempt != ALERT_NONE) {
         return;
     }

@@ -138,6 +138,12 @@ struct alert_sender {
     int64_t blind_ns;   // when this agent last became blind
     // This agent has reported that blindness, and no ordinary message has followed.
     bool has_sent_blind;
+    bool has_failed_blind; // this agent has tried in vain to report that blindness
+    // This plain member stays blind, because a member has been unheard since the loss of hearing.
+    bool awaits_members;
+    // The length of the last blindness whose alarm was not delivered, which the next ordinary
+    // message states; 0: there is none.
+    int64_t unreported_blind_ns;
 };
 
 // Starts with a new receiver. The caller may then replace `last` by the stored one.

@@ -320,9 +320,8 @@ void judge_blindness(void)
 void judge_graces(const struct message *message)
 {
     const unsigned hidden = world.scenes[world.now % LAGS].unheard & world.dead;
-    const bool calms = message->names == 0 && !message->is_provisional;
-    expect(!calms || hidden == 0 || !world.agents[message->from].has_stations,
-           "no message says that nobody is missing while a dead name is in its grace");
+    expect(message->is_provisional || hidden == 0 || !world.agents[message->from].has_stations,
+           "each message counts the unheard while a dead name is in its grace");
 }
 
 void judge_follow_up(void)
@@ -330,4 +329,15 @@ void judge_follow_up(void)
     const bool may_follow = is_able(&world.agents[world.last.from]) &&
                             world.agents[world.last.from].amnesia < world.last.time;
     expect(!world.last.is_provisional || !may_follow, "a message about unheard names is followed");
+}
+
+void judge_hidden_death(int name, int time)
+{
+    bool is_reported = false;
+    for (const struct message *m = world.log; m < world.log + world.messages; m++) {
+        if (m->composed >= time && (m->is_blind || (m->names & 1U << name) != 0)) {
+            is_reported = true;
+        }
+    }
+    expect(is_reported, "a message names a dead member, or says that an agent cannot tell");
 }

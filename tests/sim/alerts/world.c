@@ -51,7 +51,7 @@ static struct scene scene_of(const struct agent *a)
     scene.missing |= a->extra;
     if (!a->has_stations) {
         scene.forgotten |= STATIONS;
-        scene.unheard = 0;
+        scene.unheard &= ~(unsigned)STATIONS;
     }
     scene.missing &= ~(scene.muted | scene.forgotten);
     return scene;
@@ -237,6 +237,7 @@ static struct message compose(const struct agent *a, bool is_blind)
                               .composed = world.now,
                               .time = world.now + world.latency,
                               .names = view_of(a),
+                              .blind_for = (int)(a->sender.unreported_blind_ns / NS_PER_S),
                               .is_blind = is_blind,
                               .is_provisional =
                                   !is_blind && alert_set_is_provisional(&a->facts.missing)};
@@ -374,9 +375,22 @@ static void hear_stations(struct scene *scene, const struct scene *before)
     const int seconds = world.now - world.graced;
     if (seconds < world.grace) {
         const unsigned reported = STATIONS & ((STATION << MIN(seconds / 10, STATION_COUNT)) - 1);
-        scene->unheard = before->unheard & ~(reported & ~world.dead);
+        scene->unheard = before->unheard & STATIONS & ~(reported & ~world.dead);
     }
     scene->missing = world.dead & ~scene->unheard;
+}
+
+// The wait for an agent that has been silent since an outage begins again at each reconnection.
+static bool is_unheard(const struct agent *a, const struct scene *before)
+{
+    const unsigned bit = 1U << (a - world.agents);
+    if (world.member_grace == 0 || hears(a) || (before->missing & bit) != 0) {
+        return false;
+    }
+    if (world.now < world.outage) {
+        return true;
+    }
+    return (before->unheard & bit) != 0 && world.now < world.outage + world.member_grace;
 }
 
 static struct scene next_scene(const struct scene *before)
@@ -395,7 +409,11 @@ static struct scene next_scene(const struct scene *before)
             a->caught_up = world.now + CATCH_UP;
             a->seen += world.now < world.outage; // nobody leaves while the broker is down
         }
-        agents |= a->has_stopped || world.now - a->seen > NOTICE ? bit : 0;
+        if (is_unheard(a, before)) {
+            scene.unheard |= bit;
+        } else if (a->has_stopped || world.now - a->seen > NOTICE) {
+            agents |= bit;
+        }
         scene.stopped |= a->has_stopped ? bit : 0;
     }
     scene.missing |= agents;

@@ -11,7 +11,7 @@ enum { AGENTS_MAX = 7, LAGS = 3, TELLS_MAX = 64, ABSENCES_MAX = 128, MESSAGES_MA
 // Seconds.
 enum { WAIT = 30, GATHER = 180, INTERVAL = 360, CALM = 5 * INTERVAL, ASKING = 45 };
 enum { HOUR = 3600, DAY = 86400, WEEK = 7 * DAY, QUIET = 3000, FOREVER = 99 * DAY };
-enum { CATCH_UP = 10, NOTICE = 30, BACKOFF = 30, GRACE = 400 };
+enum { CATCH_UP = 10, NOTICE = 30, BACKOFF = 30, GRACE = 400, MEMBER_GRACE = 190 };
 
 // A set has a bit for each agent, and for each station. OLD is a dead name that only some agents
 // know, and an agent that has not caught up believes in PHANTOM.
@@ -22,6 +22,7 @@ enum { STATIONS = PHANTOM - STATION };
 struct message {
     int from, composed, time;
     unsigned names, back, was_away, keeps_leaving;
+    int blind_for; // the length of a blindness that the message states
     bool is_blind, is_provisional, names_mutes;
 };
 
@@ -83,6 +84,8 @@ struct world {
     int grace;   // its length; 0: wills are never missed
     int graced;  // when the stations' graces have begun
     int amnesia; // when an agent has last started without its file
+    // After an outage, a silent agent is unheard for this long before it leaves; 0: it is not.
+    int member_grace;
     struct tells tells[2];
     struct message last, state; // the last message, and the last that was not blind
     struct message log[MESSAGES_MAX];
@@ -131,5 +134,7 @@ void judge_absences(bool has_faults);
 void judge_delays(void);
 void judge_budget(void);
 void judge_follow_up(void);
+// `name` is an agent that has died at that time, and is still dead.
+void judge_hidden_death(int name, int time);
 
 #endif
