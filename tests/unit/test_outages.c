@@ -477,3 +477,58 @@ TEST(name_that_keeps_leaving_is_one_group_and_pages_follow_each_other, .loops = 
     ck_assert_int_eq(json_is_true(json_object_get(item("outages", 0), "earlier")), _i == 2);
     ck_assert_int_eq(has_more, _i < 2);
 }
+
+// Every third pair of their outages overlaps, and so does the outage of c1 and d1 with one of a1.
+TEST(each_of_two_flapping_names_is_one_group)
+{
+    add_fleet(0, 10, "a1 a2 b1 b2 c1 d1");
+    for (int64_t i = 1; i <= 30; i++) {
+        add(1000 * i, JOURNAL_LEAVE, "a1", NAME_LOST);
+        if (i % 3 == 0) {
+            outage("b1", 1000 * i + 10, 1000 * i + 20);
+        }
+        if (i == 10) {
+            add(10050, JOURNAL_LEAVE, "c1", NAME_LOST);
+        }
+        add(1000 * i + 100, JOURNAL_JOIN, "a1", NAME_RETURNED);
+        if (i == 10) {
+            outage("d1", 10150, 10200);
+            add(10250, JOURNAL_JOIN, "c1", NAME_RETURNED);
+        }
+        if (i % 3 != 0) {
+            outage("b1", 1000 * i + 500, 1000 * i + 510);
+        }
+    }
+    expect_groups(3);
+    expect_group(item("outages", 0), 10050, 10250, "c1", 2);
+    expect_group(item("outages", 1), 1500, 30020, "b1", 1);
+    expect_group(item("outages", 2), 1000, 30100, "a1", 1);
+    ck_assert_int_eq(number(item("outages", 1), "count"), 30);
+    ck_assert_int_eq(number(item("outages", 2), "count"), 30);
+}
+
+TEST(names_that_fail_together_three_times_are_three_groups)
+{
+    add_fleet(0, 10, "a1 b1 c1 d1");
+    for (int64_t i = 1; i <= 3; i++) {
+        add_each(1000 * i, JOURNAL_LEAVE, "a1 b1 c1 d1");
+        add_each(1000 * i + 400, JOURNAL_JOIN, "a1 b1 c1 d1");
+    }
+    expect_groups(3);
+    expect_group(item("outages", 0), 3000, 3700, "a1", 4);
+}
+
+// Another agent has recorded the return without a time. The second period begins in the outage.
+TEST(outage_with_an_unknown_end_is_as_long_as_was_heard, .loops = 2)
+{
+    const int from = _i == 0 ? 0 : 600;
+    outages = outages_new(
+        &(struct outage_query){from * MS_PER_S, 1000 * MS_PER_S, 0, 10, OUTAGES_RECENT});
+    add_subject("x", NULL, 0);
+    hear(0, true, true);
+    record(100, true, 100, 0);
+    record(700, true, 100, -1);
+    expect_groups(1);
+    ck_assert_pstr_eq(text(item("outages", 0), "end"), "unknown");
+    ck_assert_int_eq(number(item("outages", 0), "length_s"), _i == 0 ? 600 : 100);
+}

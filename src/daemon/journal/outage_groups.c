@@ -22,6 +22,10 @@ enum {
 struct item {
     struct outage outage;
     uint32_t group;
+    // A series is a name's outages, of which each has followed the last within REPEAT_MS.
+    uint32_t series_length; // only in the first item of a series
+    struct item *series;    // that first item; NULL: the outage has no known end
+    bool is_flap;           // the outage belongs in its name's own line
 };
 
 enum standing { STANDING_UNKNOWN, STANDING_PRESENT, STANDING_MISSING };
@@ -31,6 +35,7 @@ struct name {
     enum standing standing;
     uint32_t item;          // its outage, while it is missing
     uint32_t repeats_group; // of its last outage, if no other name was in that
+    const struct item *last_in_series;
 };
 
 // A change of one name's standing.
@@ -320,6 +325,54 @@ static void group_by_time(struct outage_groups *g, struct item *item)
     }
 }
 
+// --- Names that keep leaving ---------------------------------------------------------------------
+
+static void add_to_series(struct outage_groups *g, struct item *item)
+{
+    struct name *name = name_of(g, item->outage.name);
+    const struct item *last = name->last_in_series;
+    if (item->outage.end != OUTAGE_RETURNED) {
+        return;
+    }
+
+    item->series = item;
+    if (last != NULL && item->outage.from_ms - last->outage.until_ms <= REPEAT_MS) {
+        item->series = last->series;
+    }
+    item->series->series_length++;
+    name->last_in_series = item;
+}
+
+// Flapping names often fail together by chance, and a router takes the same names each time that
+// it fails. A trial grouping by time tells the two apart: an outage is a flap if its series has
+// more outages than its group has names.
+static void mark_flaps(struct outage_groups *g, struct item **items, size_t count)
+{
+    const struct buffer real_groups = g->groups;
+    g->groups = (struct buffer){0};
+    for (size_t i = 0; i < count; i++) {
+        group_by_time(g, items[i]);
+        add_to_series(g, items[i]);
+    }
+
+    for (size_t i = 0; i < count && !g->lacks_memory; i++) {
+        struct item *item = items[i];
+        if (item->series != NULL) {
+            item->is_flap = item->series->series_length > group_at(g, item->group)->count;
+        }
+        item->group = 0;
+    }
+
+    buffer_free(&g->groups);
+    g->groups = real_groups;
+}
+
+static void group_alone(struct outage_groups *g, struct item *item)
+{
+    const struct group group = {.count = 1, .last_end_ms = item->outage.until_ms};
+    item->group = append(g, &g->groups, &group, sizeof group);
+}
+
 // A name that keeps leaving would otherwise push all others off the page.
 static void group_repeats(struct outage_groups *g, struct item *item)
 {
@@ -336,21 +389,40 @@ static void group_repeats(struct outage_groups *g, struct item *item)
     name->repeats_group = item->group;
 }
 
+// --- All groups ----------------------------------------------------------------------------------
+
+// Groups the items that share no trait, which are sorted by their beginnings.
+static void group_rest(struct outage_groups *g, struct item **items, size_t count)
+{
+    mark_flaps(g, items, count);
+    for (size_t i = 0; i < count && !g->lacks_memory; i++) {
+        if (!items[i]->is_flap) {
+            group_by_time(g, items[i]);
+        }
+    }
+
+    // The flaps get their groups last, so that no other outage can join one.
+    for (size_t i = 0; i < count && !g->lacks_memory; i++) {
+        if (items[i]->is_flap) {
+            group_alone(g, items[i]);
+        }
+    }
+    for (size_t i = 0; i < count && !g->lacks_memory; i++) {
+        group_repeats(g, items[i]);
+    }
+}
+
 // Gives every item a group, and every group its items. A group may be left without any.
 static void form_groups(struct outage_groups *g, struct item **items, size_t count)
 {
     group_by_traits(g);
     release_stragglers(items, count);
     qsort(items, count, sizeof(struct item *), compare_beginnings);
-    const size_t ungrouped = items[0]->group == 0 ? run_length(items, count) : 0;
-    for (size_t i = 0; i < ungrouped; i++) {
-        group_by_time(g, items[i]);
+    if (items[0]->group == 0) {
+        group_rest(g, items, run_length(items, count));
     }
     if (g->lacks_memory) {
         return;
-    }
-    for (size_t i = 0; i < ungrouped; i++) {
-        group_repeats(g, items[i]);
     }
     qsort(items, count, sizeof(struct item *), compare_beginnings);
     for (size_t i = 0; i < count; i++) {

@@ -818,6 +818,21 @@ static void measure_outage(const struct outages *o, struct item *item)
         outage->end = OUTAGE_END_UNKNOWN;
         outage->length_ms = item->heard_ms;
     }
+    // An unknown end is dated by this agent's last loss of hearing, which may precede the leave.
+    if (outage->end == OUTAGE_END_UNKNOWN) {
+        outage->length_ms = MAX(outage->length_ms, item->heard_ms);
+    }
+}
+
+static void add_to_groups(struct outages *o, const struct item *item)
+{
+    struct outage outage = item->outage;
+    // The groups are selected and measured by their ends. `heard_ms` counts only within the period.
+    if (outage.end == OUTAGE_END_UNKNOWN && item->heard_ms > 0) {
+        const int64_t heard_until_ms = MAX(outage.from_ms, o->query.from_ms) + item->heard_ms;
+        outage.until_ms = MAX(outage.until_ms, heard_until_ms);
+    }
+    outage_groups_add(o->groups, &outage);
 }
 
 static void count_outage(struct outages *o, const struct item *item)
@@ -829,7 +844,7 @@ static void count_outage(struct outages *o, const struct item *item)
     }
     // Outages before the period count for the groups, which must not depend on its length.
     if (o->groups != NULL) {
-        outage_groups_add(o->groups, &item->outage);
+        add_to_groups(o, item);
     }
 }
 
