@@ -127,7 +127,7 @@ struct register_row {
     bool is_doubted;          // a station's row is in doubt: the event topic may contradict it
     bool is_event_pending;    // the broker has yet to acknowledge a station's join or leave
     bool is_actord; // the member announces itself as an agent, whether or not it publishes
-    bool is_silent; // this agent has seen the member fail, for the verdict `member-silent`
+    bool is_silent; // a member that this agent knew has failed, for the verdict `member-silent`
 };
 
 // What this agent observes of a name.

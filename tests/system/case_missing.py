@@ -72,6 +72,32 @@ def missing_member_outlasts_restart(world: World) -> None:
     await_missing(world, agent, {"b": "lost"})
 
 
+@case(seconds=40, timing=TOLERANT, long_lease=True)
+def missing_member_has_died_during_a_stop(world: World) -> None:
+    """A returning agent's verdict names the member that has died meanwhile, until a reload, but none that has stopped."""
+    world.start_broker()
+    config = world.dir / "a.conf"
+    config.write_text("")
+    agent, witness = stored_agent(world, "a", "-c", str(config)), stored_agent(world, "w")
+    dead, stopped = stored_agent(world, "b"), stored_agent(world, "c")
+    world.wait("all members", 15, lambda: names(agent) == names(witness) == ["a", "b", "c", "w"])
+    world.wait("the verdict ok", 15, lambda: causes(agent) == {})
+    stop(agent)
+    stop(stopped)
+    dead.kill()
+    await_missing(world, witness, {"a": "left", "b": "lost", "c": "left"})
+    agent = stored_agent(world, "a", "-c", str(config))
+    await_missing(world, agent, {"b": "lost", "c": "left"})
+    silent = world.wait("the cause", 15, lambda: (causes(agent) or {}).get("member-silent"))
+    check(silent == "the member b is silent", silent)
+    check(ctl(agent, "reload").returncode == 0, "the reload has failed")
+    world.wait("the verdict ok", 15, lambda: causes(agent) == {})
+    stop(agent)
+    agent = stored_agent(world, "a", "-c", str(config))
+    world.wait("the return", 15, lambda: "a" in names(witness, state="online"))
+    world.wait("the verdict ok", 15, lambda: causes(agent) == {})
+
+
 @case(seconds=10, timing=TOLERANT, long_lease=True)
 def missing_member_is_retired_by_remedy(world: World) -> None:
     """Each cause about a dead member advises the command after which it is not missing, and the verdict is ok."""

@@ -296,6 +296,20 @@ static bool may_lack_own_leave(const struct member_register *m, const struct reg
     return m->facts.has_topic;
 }
 
+// Whether the verdict names a member that this agent has not met since its start, once another
+// agent has changed the row from `own` to `row`.
+static bool is_silent_by_row(const struct register_row *own, const struct register_row *row)
+{
+    if (row->state != NAME_OFFLINE) {
+        return false;
+    }
+    if (row->reason != NAME_LOST && row->reason != NAME_EXPIRED) {
+        return false;
+    }
+    // The operator may have dismissed a failure that this agent knew already.
+    return name_is_joined(own->state) || own->is_silent;
+}
+
 static struct register_row merged(const struct member_register *m,
                                   const struct register_entry *entry, const struct wire_row *wire)
 {
@@ -308,6 +322,10 @@ static struct register_row merged(const struct member_register *m,
     struct register_row row = member_row_merge(&own, &other, m->facts.gap_ns);
     if (row.serial != own.serial) {
         keep_presence(m, entry, &row);
+    }
+    // The engine reports only the failures of members that it has met.
+    if (row.serial != own.serial && !entry->member.has_joined && !is_self(m, entry)) {
+        row.is_silent = is_silent_by_row(&own, &row);
     }
     if (row.topic.is_join && may_lack_own_leave(m, entry)) {
         row.topic.is_doubted = true;
