@@ -28,6 +28,11 @@ int64_t engine_steady_until_ns(const struct engine *e)
 }
 
 #if CORE_HAS_LEASE
+int64_t engine_lease_ns(const struct engine *e)
+{
+    return lease_length_ns(e);
+}
+
 int64_t engine_followed_until_ns(const struct engine *e)
 {
     return lease_waits_leader_until_ns(e);
@@ -127,7 +132,8 @@ bool engine_next_member(const struct engine *e, uint32_t *at, struct member_stat
                                             .back_by_ns = node->is_away ? node->back_by_ns : 0,
                                             .is_unready = node->ready == READY_NO,
                                             .is_observer = is_observer(node),
-                                            .is_passive = has_no_work(node)};
+                                            .is_passive = has_no_work(node),
+                                            .preference = node->preference};
             return true;
         }
     }

@@ -119,9 +119,7 @@ void actor_link_set_urgent(struct actor_link *link, bool is_urgent)
     if (is_urgent) {
         actor_link_test_login(link);
     }
-    for (unsigned i = 0; link_is_open(link) && i < link->config.transport_count; i++) {
-        transport_slot_set_pace(&link->slots[i], &link->config, is_urgent);
-    }
+    link_set_pace(link, is_urgent);
     link_wake(link);
 }
 
@@ -198,6 +196,9 @@ void actor_link_diagnose(struct actor_link *link, actor_finding_fn *tell, void *
         if (slot->is_up && info != NULL && info->diagnose != NULL) {
             info->diagnose(slot->transport, tell, context);
         }
+    }
+    if (link->namesake.state == NAMESAKE_ALIVE) {
+        tell(context, ACTOR_FINDING_SHARED_NAME, "a process of another group has this node's name");
     }
 }
 

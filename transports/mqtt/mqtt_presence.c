@@ -165,6 +165,24 @@ static void receive_announcement(struct mqtt_presence *p, const char *name, cons
     }
 }
 
+static void receive_own_topic(struct mqtt_presence *p, const void *bytes, size_t len)
+{
+    char about[ABOUT_MAX + 1] = "";
+    if (len > ABOUT_MAX) {
+        return;
+    }
+    memcpy(about, bytes, len);
+
+    // The will of this node's previous process, for example, clears the announcement.
+    bool is_cleared = len == 0 || strcmp(about, MQTT_GONE) == 0;
+    if (is_cleared) {
+        announce(p);
+    }
+    if (p->record_ops != NULL) {
+        p->record_ops->own(p->config->host, is_cleared ? NULL : about);
+    }
+}
+
 // Returns whether a query addresses this node. An empty query, as older agents send, addresses all
 // nodes.
 static bool is_queried(const struct mqtt_presence *p, const void *names, size_t len)
@@ -242,10 +260,8 @@ bool mqtt_presence_receive(struct mqtt_presence *p, const char *topic, const voi
     }
     if (!is_own) {
         receive_announcement(p, topic + p->prefix_len, bytes, len, retained);
-    } else if (len == 0 || (len == strlen(MQTT_GONE) && memcmp(bytes, MQTT_GONE, len) == 0)) {
-        // This node's announcement was cleared, for example by the will of its previous process.
-        // Publish it again.
-        announce(p);
+    } else {
+        receive_own_topic(p, bytes, len);
     }
     return true;
 }

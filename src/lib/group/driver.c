@@ -29,17 +29,58 @@ void driver_count_drop(struct actor *actor, enum drop reason, uint64_t count)
              drop_text(reason), (unsigned long long)actor->drops->counts[reason]);
 }
 
+static bool may_need_index(const struct actor *actor)
+{
+    if (actor->link->config.is_agent) {
+        return !actor->link->config.is_minimal;
+    }
+    return (actor->requests.reviewed & ACTOR_ROLE_INDEX) != 0;
+}
+
 // Returns the log level for a diagnostic message of the election engine. Repeated messages about
 // missing acknowledgements get debug level, so that an outage causes only one warning.
 static enum actor_log_level level_of(struct actor *actor, enum note note)
 {
+    // A group of programs that only watch lacks indexes by design.
+    if (note == NOTE_VIEW_NO_CANDIDATE && !may_need_index(actor)) {
+        return ACTOR_LOG_INFO;
+    }
+
     bool is_known = note == NOTE_NO_ACK && actor->is_unacked;
     actor->is_unacked |= note == NOTE_NO_ACK;
     return is_known ? ACTOR_LOG_DEBUG : events_level(note);
 }
 
+// Returns whether a program's callback has made the timer late, and logs that once.
+static bool blames_callback(struct actor *actor)
+{
+    const struct actor_link *link = actor->link;
+    int64_t half_gap_ns = engine_params(actor->engine)->gap_ns / 2;
+    if (link->config.is_agent || link->blocked_for_ns <= half_gap_ns) {
+        return false;
+    }
+    if (clock_boottime_ns() - link->unblocked_ns > half_gap_ns) {
+        return false;
+    }
+
+    if (!actor->has_blamed_callback) {
+        actor->has_blamed_callback = true;
+        link_log(link, ACTOR_LOG_WARNING,
+                 "%s: a callback has blocked for %.1f s; this node sends nothing meanwhile, and "
+                 "loses the steady role when its lease of %g s ends; return from callbacks at "
+                 "once, and do the work in another thread",
+                 actor->group, (double)link->blocked_for_ns / NS_PER_S,
+                 (double)engine_lease_ns(actor->engine) / NS_PER_S);
+    }
+    return true;
+}
+
 static void log_note(struct actor *actor, enum note note, struct name node)
 {
+    if (note == NOTE_SUSPENDED && blames_callback(actor)) {
+        return;
+    }
+
     // The text begins with the number of its rule, which only a debug log needs.
     const char *text = note_text(note), *rule_end = strstr(text, ": ");
     if (rule_end != NULL && actor->link->config.log_level < ACTOR_LOG_DEBUG) {
@@ -507,7 +548,7 @@ static void volunteer_if_strict(struct actor *actor, int64_t now_ns)
 static void update_work(struct actor *actor, int64_t now_ns)
 {
     struct input input;
-    role_requests_review(actor);
+    role_requests_review(actor, now_ns);
     while (role_requests_take_input(actor, now_ns, &input)) {
         step_with(actor, &input, NULL);
     }

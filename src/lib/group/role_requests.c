@@ -4,6 +4,8 @@
 #include "asyncactor/voting.h"
 #include "group.h"
 
+#include <stdio.h>
+
 void role_requests_init(struct role_requests *requests, const struct actor_config *config,
                         const struct actor_link_config *link)
 {
@@ -11,6 +13,10 @@ void role_requests_init(struct role_requests *requests, const struct actor_confi
     requests->preference = config->preference;
     requests->awaits_request = link->is_minimal && !config->is_never_set;
     requests->is_non_voter = actor_config_non_voter(config, link) != NULL;
+    // A lease in seconds shows that the program means to lead; a profile selects only a limit.
+    if (config->lease_ns > 0 && !link->is_agent) {
+        requests->started_ns = clock_boottime_ns();
+    }
 }
 
 // Returns why this node can never get the role, and the remedy; or NULL.
@@ -38,7 +44,28 @@ static const char *obstacle_to(const struct actor *actor, enum actor_roles role)
     return NULL;
 }
 
-void role_requests_review(struct actor *actor)
+void role_requests_add(struct actor *actor, unsigned roles, int64_t for_ns)
+{
+    struct role_requests *requests = &actor->requests;
+    if ((roles & ACTOR_ROLE_STEADY) != 0 &&
+        for_ns > atomic_load_explicit(&requests->longest_ns, memory_order_relaxed)) {
+        atomic_store_explicit(&requests->longest_ns, for_ns, memory_order_relaxed);
+    }
+
+    unsigned fresh = roles & ~atomic_load_explicit(&requests->asked, memory_order_relaxed);
+    if (fresh == 0) {
+        return;
+    }
+    atomic_fetch_or(&requests->asked, roles);
+
+    // The job waits while the link is down, so a metered link must not slow its attempts down.
+    if ((fresh & ACTOR_ROLE_STEADY) != 0 && obstacle_to(actor, ACTOR_ROLE_STEADY) == NULL) {
+        atomic_store(&actor->link->becomes_urgent, true);
+        uv_async_send(&actor->link->wakeup);
+    }
+}
+
+static void warn_of_obstacles(struct actor *actor)
 {
     static const char *const names[ROLE_COUNT] = {"the turn", "the steady role", "an index"};
     struct role_requests *requests = &actor->requests;
@@ -54,6 +81,72 @@ void role_requests_review(struct actor *actor)
             link_log(actor->link, ACTOR_LOG_WARNING, "%s: the program asks for %s, but %s",
                      actor->group, names[i], obstacle);
         }
+    }
+}
+
+// No `until` lies further ahead than the lease less its margin (rule L3), or than the keepalive
+// (rule J3), which does not apply under voting.
+static void warn_of_long_action(struct actor *actor)
+{
+    struct role_requests *requests = &actor->requests;
+    int64_t for_ns = atomic_load_explicit(&requests->longest_ns, memory_order_relaxed);
+    if (for_ns == 0 || requests->has_refused_time) {
+        return;
+    }
+    int64_t lease_ns = engine_lease_ns(actor->engine);
+    int64_t keepalive_ns = actor->voting == NULL ? link_lease_ns(actor->link) : 0;
+    bool exceeds_lease = for_ns >= lease_ns - lease_ns / 50;
+    bool exceeds_keepalive = keepalive_ns > 0 && for_ns >= keepalive_ns;
+    if (!exceeds_lease && !exceeds_keepalive) {
+        return;
+    }
+
+    char lease[48] = "", keepalive[96] = "";
+    if (exceeds_lease) {
+        snprintf(lease, sizeof lease, "the lease of %g s", (double)lease_ns / NS_PER_S);
+    }
+    if (exceeds_keepalive) {
+        snprintf(keepalive, sizeof keepalive, "%sthe keepalive of %g s (`minimal` sets 120 s)",
+                 exceeds_lease ? " and " : "", (double)keepalive_ns / NS_PER_S);
+    }
+    requests->has_refused_time = true;
+    link_log(actor->link, ACTOR_LOG_WARNING,
+             "%s: actor_may_act() can never be true for an action of %g s, which must fit into "
+             "%s%s; check between shorter steps, or set a limit of over twice that time",
+             actor->group, (double)for_ns / NS_PER_S, lease, keepalive);
+}
+
+// An idle agent gives way only to a program that has asked (rule L2).
+static void warn_of_missing_request(struct actor *actor, int64_t now_ns)
+{
+    enum { CYCLES = 2 };
+    struct role_requests *requests = &actor->requests;
+    if (requests->started_ns == 0 || requests->reviewed != 0 || actor->shards != NULL) {
+        return;
+    }
+    if (now_ns - requests->started_ns < CYCLES * engine_params(actor->engine)->cycle_ns) {
+        return;
+    }
+    if (peers_kind(&actor->link->peers, actor->steady_leader) != PEER_AGENT ||
+        obstacle_to(actor, ACTOR_ROLE_STEADY) != NULL) {
+        return;
+    }
+
+    requests->started_ns = 0;
+    link_log(actor->link, ACTOR_LOG_WARNING,
+             "%s: the agent %s leads, and this program has not asked for the role; to get it, call "
+             "actor_may_act() with ACTOR_ROLE_STEADY at the program's start (in Python, "
+             "may_act(Role.STEADY)); a program that only watches sets `never`",
+             actor->group, actor->steady_leader);
+}
+
+void role_requests_review(struct actor *actor, int64_t now_ns)
+{
+    warn_of_obstacles(actor);
+    // Once a leader is known, this node has the group's parameters, which limit the lease.
+    if (actor->election_ops == NULL && actor->steady_leader[0] != '\0') {
+        warn_of_long_action(actor);
+        warn_of_missing_request(actor, now_ns);
     }
 }
 

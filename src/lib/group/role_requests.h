@@ -19,13 +19,22 @@ struct role_requests {
     struct preference preference; // as configured
     bool awaits_request;          // a minimal node, which is `never` until it asks
     bool is_non_voter;
+    _Atomic int64_t
+        longest_ns;        // the longest time for which the program has asked for the steady role
+    bool has_refused_time; // the warning that this time never fits has been logged
+    // The start of a program that has set a lease, until it is warned that it has not asked; else
+    // 0.
+    int64_t started_ns;
 };
 
 void role_requests_init(struct role_requests *requests, const struct actor_config *config,
                         const struct actor_link_config *link);
 
-// Logs why this node can never get a role, once for each role that the program has asked for.
-void role_requests_review(struct actor *actor);
+// Records a call of actor_may_act(). Takes no lock, and may be called in any thread.
+void role_requests_add(struct actor *actor, unsigned roles, int64_t for_ns);
+
+// Logs each reason once why the program can never act in a role.
+void role_requests_review(struct actor *actor, int64_t now_ns);
 
 // Writes the next input that brings the engine up to date. Returns false if there is none.
 bool role_requests_take_input(struct actor *actor, int64_t now_ns, struct input *input);

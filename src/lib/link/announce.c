@@ -74,6 +74,20 @@ static json_t *groups_of(const struct actor_link *link)
     return list;
 }
 
+bool announce_shares_group(const struct actor_link *link, const json_t *about)
+{
+    const json_t *group;
+    size_t i;
+    json_array_foreach(json_object_get(about, "groups"), i, group)
+    {
+        if (json_is_string(group) &&
+            group_table_find(&link->group_table, json_string_value(group)) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void log_unannounced(const struct actor_link *link, int error)
 {
     if (error == -EMSGSIZE) {

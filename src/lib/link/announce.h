@@ -9,6 +9,7 @@
 #include <uv.h>
 
 struct actor_link;
+struct json_t;
 
 struct announcer {
     uv_timer_t timer;
@@ -36,5 +37,8 @@ void announce_to_newcomer(struct actor_link *link);
 
 // The `announce` callback of struct peers_ops. `context` is the link.
 int announce_publish(void *context, const char *about);
+
+// Whether another process's announcement, which may be NULL, lists one of this link's groups.
+bool announce_shares_group(const struct actor_link *link, const struct json_t *about);
 
 #endif

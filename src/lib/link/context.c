@@ -59,12 +59,25 @@ bool link_begin_callback(struct actor_link *link)
 {
     bool was_busy = link->busy;
     link->busy = true;
+    if (!was_busy) {
+        link->callback_ns = clock_boottime_ns();
+    }
     return was_busy;
 }
 
 void link_end_callback(struct actor_link *link, bool was_busy)
 {
+    enum { SLOW_MS = 5 }; // half of the shortest gap, from which on a timer is late (rule J4)
     link->busy = was_busy;
+    if (was_busy) {
+        return;
+    }
+
+    int64_t now_ns = clock_boottime_ns();
+    if (now_ns - link->callback_ns > SLOW_MS * NS_PER_MS) {
+        link->blocked_for_ns = now_ns - link->callback_ns;
+        link->unblocked_ns = now_ns;
+    }
 }
 
 void link_wake(struct actor_link *link)

@@ -14,6 +14,7 @@
 #include "lib/bond/bond.h"
 #include "lib/config/link_config.h"
 #include "link_timer.h"
+#include "namesake.h"
 #include "peer_query.h"
 #include "peers.h"
 #include "stale_records.h"
@@ -101,10 +102,15 @@ struct actor_link {
     struct link_lock lock;
     struct event_queue event_queue; // the event queue of actor_link_next()
     uv_async_t wakeup;              // schedules work for the next loop iteration
-    bool busy;                      // an application callback is running; see link_begin_callback()
-    bool is_running;                // the loop is running
-    int error;                      // the error that ended the loop
-    pthread_t thread;               // the link's own thread, which runs the loop
+    // A program has just asked for the steady role. Any thread may set this, and then sends
+    // `wakeup`.
+    _Atomic bool becomes_urgent;
+    // When the outermost callback began, and the length and the end of the last slow one.
+    int64_t callback_ns, blocked_for_ns, unblocked_ns;
+    bool busy;        // an application callback is running; see link_begin_callback()
+    bool is_running;  // the loop is running
+    int error;        // the error that ended the loop
+    pthread_t thread; // the link's own thread, which runs the loop
     bool has_thread, stop_requested, has_ended,
         is_joined;         // a thread is already waiting in pthread_join()
     bool has_state_change; // `is_up` has changed, and the groups have not been told yet
@@ -120,6 +126,7 @@ struct actor_link {
     LIST_HEAD(, transport_slot) clients; // the connections of client.h
     struct peer_query peer_query;
     struct stale_records stale_records;
+    struct namesake namesake;
     // Scratch space shared by all groups: the election engine's output, and the message being
     // decoded.
     struct effects effects;

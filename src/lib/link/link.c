@@ -152,6 +152,9 @@ static void on_wakeup(uv_async_t *wakeup)
     if (link->announcer.is_pending) {
         announce_node(link);
     }
+    if (atomic_exchange(&link->becomes_urgent, false)) {
+        link_set_pace(link, true);
+    }
     link_run_deferred(link);
 }
 
@@ -189,6 +192,13 @@ void link_retry(struct actor_link *link, bool has_changed)
         transport_slot_retry(&link->slots[i], has_changed);
     }
     retry_clients(link, has_changed);
+}
+
+void link_set_pace(struct actor_link *link, bool is_urgent)
+{
+    for (unsigned i = 0; link_is_open(link) && i < link->config.transport_count; i++) {
+        transport_slot_set_pace(&link->slots[i], &link->config, is_urgent);
+    }
 }
 
 static void log_state(const struct actor_link *link, const struct transport_slot *slot)
@@ -243,6 +253,7 @@ static void on_up(void *host)
         peers_link_up(&link->peers);
     }
     stale_records_link_up(link);
+    namesake_link_up(link);
     record_state(link, NULL);
     retry_clients(link, true);
     announce_link_up(link);
@@ -256,6 +267,7 @@ static void on_down(void *host, const char *reason)
     link->has_state_change = true;
     peers_link_down(&link->peers);
     stale_records_link_down(link);
+    namesake_link_down(link);
     snprintf(link->down_reason, sizeof link->down_reason, "%s", reason);
     record_state(link, reason);
     link_run_deferred(link);
@@ -341,6 +353,7 @@ static void on_asked(void *host, const char *name)
 {
     struct actor_link *link = host;
     stale_records_asked(link, name);
+    namesake_asked(link, name);
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
         if (handle->ops->standing(handle, name) != STANDING_NONE) {
@@ -354,8 +367,8 @@ static void on_asked(void *host, const char *name)
     link_run_deferred(link);
 }
 
-static const struct transport_record_ops record_ops = {.asked = on_asked,
-                                                       .retained = stale_records_add};
+static const struct transport_record_ops record_ops = {
+    .asked = on_asked, .retained = stale_records_add, .own = namesake_record};
 
 static void on_farewell(void *host, const char *name, uint64_t incarnation)
 {
@@ -714,9 +727,7 @@ int actor_link_new(struct actor_link **result, struct actor_link_config *config)
         free_link(link);
         return error;
     }
-    for (unsigned i = 0; i < config->transport_count; i++) {
-        transport_slot_set_pace(&link->slots[i], config, false);
-    }
+    link_set_pace(link, false);
     warn_of_unusable_names(link);
     *result = link;
     return ACTOR_OK;

@@ -34,6 +34,9 @@ void link_run_deferred(struct actor_link *link);
 // Ends the wait of every connection for its next attempt; see retry() of actor_transport_info.
 void link_retry(struct actor_link *link, bool has_changed);
 
+// Sets how quickly the transports reconnect; see actor_link_set_urgent().
+void link_set_pace(struct actor_link *link, bool is_urgent);
+
 // Loads the keys for packet encryption, if the link has a keys file. A failure keeps the previous
 // keys, and returns ACTOR_EINVAL with a message in `error_text`.
 int link_load_keys(struct actor_link *link, char *error_text, size_t error_size);

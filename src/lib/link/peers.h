@@ -133,6 +133,11 @@ bool peers_presence_concerns(const struct peers_presence *presence, const char *
 // Returns the keepalive that the node has announced, in seconds, or 0.
 uint16_t peers_keepalive_s(const struct peers *peers, const char *node);
 
+enum peer_kind { PEER_UNKNOWN, PEER_PROGRAM, PEER_AGENT };
+
+// Returns what the node's announcement says about its process.
+enum peer_kind peers_kind(const struct peers *peers, const char *node);
+
 // Whether metadata of the node is stored, and is not known to be outdated.
 bool peers_has_metadata(const struct peers *peers, const char *node);
 

@@ -26,15 +26,8 @@ static int64_t timeout_ns(const struct actor_link *link, int64_t keepalive_ns)
 // A record is left to the members of its groups, since only they know the timing.
 static bool shares_group(const struct actor_link *link, const char *name)
 {
-    json_t *about = peers_get_metadata(&link->peers, name), *group;
-    bool is_shared = false;
-    size_t i;
-    json_array_foreach(json_object_get(about, "groups"), i, group)
-    {
-        if (json_is_string(group)) {
-            is_shared |= group_table_find(&link->group_table, json_string_value(group)) != NULL;
-        }
-    }
+    json_t *about = peers_get_metadata(&link->peers, name);
+    bool is_shared = announce_shares_group(link, about);
     json_decref(about);
     return is_shared;
 }
