@@ -3,10 +3,12 @@
 #include <asyncactor/member.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 static void leader(void *out, const char *name, bool is_me) { fprintf(out, "leader: %s\n", is_me ? "me" : name); }
 static void join(void *out, const char *name) { fprintf(out, "join: %s\n", name); }
 static void leave(void *out, const char *name) { fprintf(out, "leave: %s\n", name); }
+static void ended(void *out, const char *cause) { fprintf(out, "ended: %s\n", cause), _Exit(1); }
 
 int main(int argc, char **argv) // ./sensor [NAME [URL [GROUP]]]
 {
@@ -15,7 +17,8 @@ int main(int argc, char **argv) // ./sensor [NAME [URL [GROUP]]]
     sigaddset(&stop, SIGINT);
     sigaddset(&stop, SIGTERM);
     sigprocmask(SIG_BLOCK, &stop, NULL);
-    struct actor_callbacks callbacks = {.leader = leader, .join = join, .leave = leave, .context = stderr, .lease = 3};
+    struct actor_callbacks callbacks = {
+        .leader = leader, .join = join, .leave = leave, .ended = ended, .context = stderr, .lease = 3};
     struct actor *actor = actor_join(argc > 2 ? argv[2] : "mqtt://broker.example", argc > 3 ? argv[3] : "office",
                                      argc > 1 ? argv[1] : "program", &callbacks);
     if (actor == NULL) {

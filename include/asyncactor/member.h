@@ -51,6 +51,12 @@ struct actor_callbacks {
     // The steady leader's lease in seconds, after which a silent leader is replaced: 3 to 23 at the
     // default cycle. A shorter lease sends more heartbeats. 0: the longest.
     double lease;
+    // This node has left the group for good, because another process has its name. The library
+    // closes the connection, and calls no other callback of the group afterwards. End the program
+    // with a failure, so that its service manager tries again, or call actor_leave() elsewhere.
+    void (*ended)(void *context, const char *cause);
+    // This node never becomes the steady leader. Set it in a program that only watches.
+    bool never;
 };
 
 // actor_join(url, group, name, callbacks) joins a group in a new thread. NULL selects a default:

@@ -8,12 +8,9 @@ from case_presence import check_said
 from cases import case
 from clock import check, now, wait_until
 from ctl import ctl, start_agent
-from processes import ACTORD, Node
+from member_program import start_listener
+from processes import ACTORD, Node, redirected
 from world import World
-
-
-def start_listener(world: World, name: str) -> Node:
-    return world.spawn(name, [str(ACTORD.parent / "tests/system/listener"), name, world.url])
 
 
 def await_leader(world: World, listener: Node, name: str) -> None:
@@ -63,13 +60,14 @@ def listener_that_left_is_no_lost_standby(world: World) -> None:
 
 @case(seconds=10, timing=DEFAULTS)
 def listener_without_name_is_no_member(world: World) -> None:
-    """A program that has found its name taken does not keep that name in the group when the owner leaves."""
+    """A program of the full API keeps its link when its name is taken, but not that name in the group."""
     world.start_broker()
-    agent, first = start_agent(world, "x"), start_listener(world, "a")
+    agent, first = start_agent(world, "x", groups=("nightly",)), start_listener(world, "a", group="nightly")
     world.await_event("steady", 15)
     joined = world.await_event("join", 5).mono
-    world.await_word(start_listener(world, "a"), "another process already uses the node name a")
     tap = world.tap("actor/@/a")
+    world.spawn("second", [*redirected(">/dev/null"), str(ACTORD.parent / "examples/singleton"), "a", world.url])
+    world.wait("the second program's record", 5, lambda: tap.heard and b'"groups":[]' in tap.heard[-1].payload)
     first.terminate()
     first.wait(5)
     world.wait("restored record", 5, lambda: any(not heard.payload for heard in tap.heard) and tap.heard[-1].payload)

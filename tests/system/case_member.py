@@ -12,7 +12,7 @@ from cases import SERF, case
 from clock import check, check_duration, now, wait_until
 from ctl import ctl
 from lan import Lan
-from member_program import start_member
+from member_program import start_listener, start_member
 from processes import ACTORD, ROOT, Node
 from subscriber import stored_agent
 from world import Timing, World
@@ -37,21 +37,23 @@ def start_readme_program(world: World) -> Node:
     return world.spawn("program", ["env", "-C", str(world.dir), *paths, "sh", "-c", script])
 
 
-@case(seconds=12)
+@case(seconds=25)
 def member_example(world: World) -> None:
     """The callbacks report each change once, SIGTERM is a clean stop, and a bad URL is explained."""
     world.timing = DEFAULTS
     world.start_broker()
     a = start_member(world, "a")
-    await_lines(world, a, "leader: me")
-    b, c = start_member(world, "b"), start_member(world, "c")
-    await_lines(world, b, "join: a", "join: c", "leader: a")
-    await_lines(world, a, "leader: me", "join: b", "join: c")
+    wait_until(now() + DEFAULTS.cycle)
+    check(not a.log, f"a program that only watches has printed {a.log}")
+    b, c = start_listener(world, "b", "competing", "default"), start_member(world, "c")
+    await_lines(world, c, "join: a", "join: b", "leader: b")
+    await_lines(world, a, "join: b", "join: c", "leader: b")
     c.kill()
-    await_lines(world, a, "leader: me", "join: b", "join: c", "leave: c")
+    await_lines(world, a, "join: b", "join: c", "leader: b", "leave: c")
+    b.terminate()
+    await_lines(world, a, "join: b", "join: c", "leader: b", "leave: c", "leave: b", "leader: ")
     a.terminate()
-    check(a.wait(3) == 0 and a.log[-1] == "leader: ", f"a has ended with {a.process.returncode} after {a.log}")
-    await_lines(world, b, "join: a", "join: c", "leader: a", "leave: c", "leave: a", "leader: ", "leader: me")
+    check(a.wait(3) == 0, f"a has ended with {a.process.returncode} after {a.log}")
     world.url = "nonsense://host"
     bad = start_member(world, "bad")
     bad.may_end = True
@@ -112,13 +114,13 @@ def member_crashes_on_serf(world: World) -> None:
     start_agents(world, "ab")
     world.timing = DEFAULTS
     world.urls |= {name: world.urls["b"] for name in ("leader", "follower", "new")}
-    members = [start_member(world, "leader")]
-    await_lines(world, members[0], "leader: me")
-    members.append(start_member(world, "follower"))
+    members = [start_listener(world, "leader", "competing", "default")]
+    await_lines(world, members[0], "leader: leader")
+    members.append(start_listener(world, "follower", "competing", "default"))
     agent = world.node("a", groups=["default"])
     for member in members:
         await_said(world, [agent], "join", None, member.name, 0, 10)
-    members.append(start_member(world, "new"))
+    members.append(start_listener(world, "new", "competing", "default"))
     wait_until(await_said(world, [agent], "join", None, "new", 0) + DEFAULTS.gap)
     killed = min(member.kill() for member in members)
     for member in members:

@@ -12,6 +12,7 @@ from case_udp import start_lan
 from cases import SERF, case
 from clock import check, check_duration, now, wait_until
 from ctl import ACTORCTL, ask, ctl, start_agent
+from member_program import start_listener
 from processes import ACTORD, Node
 from world import World
 
@@ -21,10 +22,6 @@ MINIMAL = ("--profile", "minimal")
 def start_sensor(world: World, name: str) -> Node:
     command = [str(ACTORD.parent / "examples/member/sensor"), name, world.urls.get(name, world.url), "g"]
     return world.spawn(name, [*world.places.get(name, ()), *command])
-
-
-def start_listener(world: World, name: str, kind: str) -> Node:
-    return world.spawn(name, [str(ACTORD.parent / "tests/system/listener"), name, world.url, kind])
 
 
 def count_polls(sensor: Node) -> int:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""examples/member/member.c as a process of a world."""
+"""examples/member/member.c and listener.c as processes of a world."""
 
 from processes import ACTORD, Node
 from world import World
@@ -10,3 +10,7 @@ MEMBER = ACTORD.parent / "examples/member/member"
 def start_member(world: World, name: str) -> Node:
     """Its lines are in `log`. Its group is "default"."""
     return world.spawn(name, [*world.places.get(name, ()), str(MEMBER), name, world.urls.get(name, world.url)])
+
+
+def start_listener(world: World, name: str, kind: str = "member", group: str = "g") -> Node:
+    return world.spawn(name, [str(ACTORD.parent / "tests/system/listener"), name, world.urls.get(name, world.url), kind, group])

@@ -14,6 +14,7 @@
 struct membership {
     struct actor_callbacks callbacks;
     char leader[NAME_MAX_BYTES + 1], holder[NAME_MAX_BYTES + 1]; // as last reported
+    bool has_ended;
 };
 
 static void log_to_stderr(void *context, enum actor_log_level level, const char *line)
@@ -23,10 +24,29 @@ static void log_to_stderr(void *context, enum actor_log_level level, const char 
     fprintf(stderr, "libasyncactor: %s\n", line);
 }
 
+// An open link would keep its presence record in place of the other process's, and so hide that
+// process's crash.
+static void end(struct membership *membership, struct actor *actor)
+{
+    const struct actor_callbacks *callbacks = &membership->callbacks;
+    char cause[NAME_MAX_BYTES + 96];
+    snprintf(cause, sizeof cause,
+             "another process already uses the node name %s; give each process a unique name",
+             actor->link->config.name);
+    membership->has_ended = true;
+    actor_link_shutdown(actor->link);
+    if (callbacks->ended != NULL) {
+        callbacks->ended(callbacks->context, cause);
+    }
+}
+
 static void on_event(void *context, struct actor *actor, const struct actor_event *event)
 {
     struct membership *membership = context;
     const struct actor_callbacks *callbacks = &membership->callbacks;
+    if (membership->has_ended) {
+        return;
+    }
     if (event->type == ACTOR_EVENT_JOIN && callbacks->join != NULL) {
         callbacks->join(callbacks->context, event->member);
     } else if (event->type == ACTOR_EVENT_LEAVE && callbacks->leave != NULL) {
@@ -46,6 +66,9 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     if (callbacks->turn != NULL && strcmp(leader, membership->holder) != 0) {
         memcpy(membership->holder, leader, sizeof leader);
         callbacks->turn(callbacks->context, leader, strcmp(leader, event->node) == 0);
+    }
+    if (event->type == ACTOR_EVENT_NAME_TAKEN) {
+        end(membership, actor);
     }
 }
 
@@ -121,8 +144,8 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
         actor_link_config_set_url(node, url != NULL ? url : "local:");
         actor_config_set_group(config, group != NULL ? group : "default");
         actor_link_config_set_minimal(node, known.minimal);
-        if (known.leader != NULL) {
-            actor_config_set_never(config, false);
+        if (known.leader != NULL || known.never) {
+            actor_config_set_never(config, known.never);
         }
         actor_link_config_set_station(node, known.station);
         actor_link_config_set_quiet(node, known.quiet);
