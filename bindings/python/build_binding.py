@@ -16,9 +16,10 @@ binding.set_source("libasyncactor._binding", """
 
 #define SHARDS_MAX 1024
 #define SHARD_ENDED (1ULL << 62)
+enum { OWNS_LINK = SHARDS_MAX + 2, IS_NAME_TAKEN, NOTES_MAX };
 
 // Records the epoch of this node's steady role, so that the link's thread needs no interpreter lock for it. The epochs
-// of the shards follow it, and then a count of their changes.
+// of the shards follow it, then a count of their changes, and the flags above.
 static void note_epoch_and_keep(void *epoch, struct actor *actor, const struct actor_event *event)
 {
     if (event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_UNSTEADY) {
@@ -29,6 +30,12 @@ static void note_epoch_and_keep(void *epoch, struct actor *actor, const struct a
         uint64_t *shards = (uint64_t *)epoch + 1, ended = event->type == ACTOR_EVENT_UNSHARD ? SHARD_ENDED : 0;
         __atomic_store_n(shards + event->shard_number, event->epoch | ended, __ATOMIC_SEQ_CST);
         __atomic_add_fetch(shards + SHARDS_MAX, 1, __ATOMIC_SEQ_CST);
+    }
+    if (event->type == ACTOR_EVENT_NAME_TAKEN) {
+        __atomic_store_n((uint64_t *)epoch + IS_NAME_TAKEN, 1, __ATOMIC_SEQ_CST);
+        if (((uint64_t *)epoch)[OWNS_LINK]) { // its presence record would hide a crash of the other process
+            actor_link_shutdown(actor_get_link(actor));
+        }
     }
     actor_keep_event(NULL, actor, event);
 }
@@ -55,6 +62,7 @@ binding.cdef("""
 #define ACTOR_EUNSUPPORTED ...
 #define SHARDS_MAX ...
 #define SHARD_ENDED ...
+enum { OWNS_LINK, IS_NAME_TAKEN, NOTES_MAX, ... };
 struct actor_link; struct actor_link_config; struct actor; struct actor_config;
 struct actor_event { uint32_t skipped; ...; };
 struct actor_params {

@@ -9,7 +9,7 @@ import json
 import logging
 import os
 import threading
-from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Coroutine, Iterator, Mapping, Sequence, overload
+from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Coroutine, Iterator, Mapping, Sequence, cast, overload
 
 from ._binding import ffi, lib
 from ._idle_role import IdleRole
@@ -31,6 +31,13 @@ class Role(enum.IntFlag):
     TURN = lib.ACTOR_ROLE_TURN
     STEADY = lib.ACTOR_ROLE_STEADY
     INDEX = lib.ACTOR_ROLE_INDEX
+
+
+class _Default(int):
+    """A default argument that equals an explicit one, but is another object."""
+
+
+_UNNAMED_TURN = cast(Role, _Default(Role.TURN))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -69,6 +76,9 @@ class Actor:
 
     Nothing is opened before start(), `with` or the first use. The node takes part in the group from start(), `with`
     or the first wait for an event. Any thread may use a started actor.
+
+    If another process has the node's name, the actor closes its own link. leadership() and run_shards() then raise
+    Error, and so does the iteration after the NameTakenEvent. Close a shared link yourself at that event.
     """
 
     def __init__(self, link: Text | Sequence[Text] | Link = "local:", group: Text = "default", *,
@@ -111,9 +121,10 @@ class Actor:
             lib.actor_config_add_voter(config, encode(voter))
         check(lib.actor_config_check(config), lib.actor_config_why(config))
         self._handle = Handle(NOT_STARTED)
-        self._steady_epoch = ffi.new("uint64_t[]", lib.SHARDS_MAX + 2)  # see note_epoch_and_keep(); 0 without the role
+        self._steady_epoch = ffi.new("uint64_t[]", lib.NOTES_MAX)  # see note_epoch_and_keep(); 0 without the role
         self._shard_epochs = self._steady_epoch + 1
         self._strict: Strict | None = None
+        self._has_warned_of_role = False
         self._idle_role = IdleRole(self)
         if self.link._handle:
             self._join()
@@ -123,7 +134,8 @@ class Actor:
 
     def _join(self) -> None:
         made = ffi.new("struct actor **")
-        self._steady_epoch[0:lib.SHARDS_MAX + 2] = [0] * (lib.SHARDS_MAX + 2)
+        self._steady_epoch[0:lib.NOTES_MAX] = [0] * lib.NOTES_MAX
+        self._steady_epoch[lib.OWNS_LINK] = self._owns_link
         self._runs_shards = threading.Lock()
         self._leaderships: set[Leadership] = set()  # the blocks for which the lease is retained
         self._retaining = threading.Lock()
@@ -137,6 +149,12 @@ class Actor:
         if not self._handle:
             self.link._open_if_unused()
         return self._handle
+
+    def _check_name(self) -> None:
+        """Raises Error if this actor has left the group because another process has its name."""
+        if lib.read_epoch(self._steady_epoch + lib.IS_NAME_TAKEN):
+            raise Error(lib.ACTOR_ESTATE, f"another process in the group {self.group} already uses the node name "
+                        f"{self.link.name}; give each process a unique name with name=")
 
     def _abandon(self) -> None:
         self._handle.abandon()
@@ -242,11 +260,17 @@ class Actor:
         except Error:
             return 0
 
-    def may_act(self, roles: Role = Role.TURN, seconds: float = 0) -> bool:
+    def may_act(self, roles: Role = _UNNAMED_TURN, seconds: float = 0) -> bool:
         """Returns whether this node holds the roles for at least that long. Call it before each protected action.
 
         With Role.STEADY it also asks for that role, as leadership() does, so that idle agents give way.
+        Always name the role: the default is Role.TURN, with one warning in the log.
         """
+        if roles is _UNNAMED_TURN and not self._has_warned_of_role:
+            self._has_warned_of_role = True
+            self.link._log.warning(
+                "%s: may_act() without a role asks about the turn, which passes from member to member, agents "
+                "included; write may_act(Role.STEADY) for the leader's work, or may_act(Role.TURN)", self.group)
         self._idle_role.note_use()
         return bool(self._ask_roles(lib.actor_may_act, roles, nanoseconds(seconds)))
 

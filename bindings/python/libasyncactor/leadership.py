@@ -49,6 +49,7 @@ class Leadership:
         with self._actor._handle as actor:  # raises unless the actor is open
             if not self._actor.link._is_started:
                 raise Error(lib.ACTOR_ESTATE, NOT_STARTED)
+            self._actor._check_name()
             if not self._actor.may_act(lib.ACTOR_ROLE_STEADY) or self._actor.epoch is None:
                 return False
             with self._actor._retaining:

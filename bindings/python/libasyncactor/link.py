@@ -87,6 +87,7 @@ class Link:
             lib.actor_link_config_set_tag(config, encode(tag), encode(value))
         self._logger = ffi.new_handle(log)
         self._has_logger = log is not None
+        self._log = logging.getLogger("libasyncactor") if log is None else log
         self._log_relay: LogRelay | None = None
         if log is not None:
             lib.actor_link_config_set_log(config, lib.ACTOR_LOG_NOTICE, lib.link_logged, self._logger)
@@ -232,9 +233,11 @@ class Link:
                 is_taken = check(lib.actor_link_next(link, event, nanoseconds(timeout))) == 1
                 return _read_event(event[0]) if is_taken and self._handle else None
         except Error:
-            if self._handle:
-                raise
-            return None
+            if not self._handle:
+                return None
+            for actor in self._actors:
+                actor._check_name()
+            raise
 
     def _begin_reading(self) -> None:
         """In a program without leadership() blocks, the reader of the events does the leader's work."""

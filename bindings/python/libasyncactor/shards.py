@@ -191,6 +191,8 @@ class _Crew:
         """Returns whether to go on."""
         changes = lib.read_epoch(self._actor._shard_epochs + lib.SHARDS_MAX)
         self._is_leaving |= not self._actor._handle
+        if not self._is_leaving:
+            self._actor._check_name()
         if changes != self._changes or self._is_leaving:
             self._changes = changes
             for number, (shard, worker) in list(self._workers.items()):
