@@ -182,7 +182,7 @@ static void init_modules(struct actor_strict *s)
     s->role.election_ns = s->config.election_ns;
     init_membership(s);
     calls_init(&s->calls, s->replica, actor_link_name(s->actor->link), response_timeout_ns);
-    leader_rpc_init(&s->rpc, s->replica, on_rpc_response, admit, s);
+    leader_rpc_init(&s->rpc, s->replica, response_timeout_ns, on_rpc_response, admit, s);
     reads_init(&s->reads, s->replica, &s->rpc, response_timeout_ns);
     locks_init(&s->locks, s->replica, &s->rpc, &s->calls);
     locks_set_observer(&s->locks, strict_on_lock, s);

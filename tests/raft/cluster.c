@@ -426,6 +426,18 @@ void cluster_run(struct cluster *c, int64_t until_ns)
 
 // --- Actions -------------------------------------------------------------------------------------
 
+static bool is_able(const struct member *m)
+{
+    return m->raft != NULL && !m->is_frozen;
+}
+
+static void note_failure(const struct cluster *c, struct member *m)
+{
+    if (is_able(m)) {
+        m->failed_ns = c->now_ns;
+    }
+}
+
 void cluster_start(struct cluster *c, uint32_t node)
 {
     struct member *m = &c->members[node];
@@ -454,6 +466,7 @@ void cluster_start(struct cluster *c, uint32_t node)
         (void)restored;
     }
     m->was_up = true;
+    m->running_election_ns = m->election_ns;
     m->applied = m->disk.snapshot.about.index;
     m->state = m->disk.snapshot.state;
     m->led_term = m->stored_seq = m->ticket = 0;
@@ -485,6 +498,7 @@ void cluster_kill(struct cluster *c, uint32_t node)
     if (m->is_writing && prng_bernoulli(&c->prng, c->config.flushed)) {
         disk_write_end(&m->write, &m->disk);
     }
+    note_failure(c, m);
     empty(m);
     m->raft = NULL;
     m->incarnation++;
@@ -493,6 +507,7 @@ void cluster_kill(struct cluster *c, uint32_t node)
 
 void cluster_freeze(struct cluster *c, uint32_t node)
 {
+    note_failure(c, &c->members[node]);
     c->members[node].is_frozen = true;
 }
 
@@ -516,6 +531,9 @@ void cluster_thaw(struct cluster *c, uint32_t node)
 
 void cluster_cut(struct cluster *c, uint32_t from, uint32_t to, bool cut)
 {
+    if (!c->cut[from][to]) {
+        c->cut_ns[from][to] = c->now_ns;
+    }
     c->cut[from][to] = cut;
 }
 
@@ -581,11 +599,6 @@ void cluster_damage_disk(struct cluster *c, uint32_t node)
     emit(c, (struct cluster_event){CLUSTER_EVENT_DATA_LOST, .node = node});
 }
 
-static bool is_able(const struct member *m)
-{
-    return m->raft != NULL && !m->is_frozen;
-}
-
 enum raft_result cluster_call(struct cluster *c, uint32_t node, uint64_t call)
 {
     struct member *m = &c->members[node];
@@ -622,6 +635,10 @@ static enum raft_result submit(struct cluster *c, uint32_t node, struct raft_inp
     }
     step(c, node, input, NULL);
     enum raft_result result = c->effects.result;
+    if (input.type == RAFT_IN_CHANGE && result == RAFT_ACCEPTED) {
+        emit(c,
+             (struct cluster_event){CLUSTER_EVENT_CHANGE, .node = node, .number = input.change.id});
+    }
     settle(c, node);
     return result;
 }
@@ -666,6 +683,22 @@ const struct raft *cluster_raft(const struct cluster *c, uint32_t node)
 bool cluster_is_frozen(const struct cluster *c, uint32_t node)
 {
     return c->members[node].is_frozen;
+}
+
+bool cluster_has_long_failed(const struct cluster *c, uint32_t leader, uint32_t node)
+{
+    const struct member *m = &c->members[leader];
+    int64_t before_ns = true_ns(m, local_ns(c, m) - m->running_election_ns);
+    if (node == leader) {
+        return false;
+    }
+    if (!is_able(&c->members[node]) && c->members[node].failed_ns < before_ns) {
+        return true;
+    }
+    if (c->cut[leader][node] && c->cut_ns[leader][node] < before_ns) {
+        return true;
+    }
+    return c->cut[node][leader] && c->cut_ns[node][leader] < before_ns;
 }
 
 bool cluster_is_rolled_back(const struct cluster *c, uint32_t node)

@@ -49,6 +49,7 @@ enum cluster_event_type {
     CLUSTER_EVENT_CALL_DONE, // a call completed; number: its ID; index: its log index
     CLUSTER_EVENT_READ,      // number: the read's ID
     CLUSTER_EVENT_READ_DONE, // a read completed; number: its ID; index: the applied index it saw
+    CLUSTER_EVENT_CHANGE,    // the leader has accepted a change; number: the member's ID
 };
 
 struct cluster_event {
@@ -109,6 +110,9 @@ int64_t cluster_now_ns(const struct cluster *cluster);
 uint32_t cluster_size(const struct cluster *cluster);
 const struct raft *cluster_raft(const struct cluster *cluster, uint32_t node); // NULL while down
 bool cluster_is_frozen(const struct cluster *cluster, uint32_t node);
+// Returns whether `node` has been down or frozen, or one direction between it and `leader` has been
+// cut, for longer than the leader's election timeout.
+bool cluster_has_long_failed(const struct cluster *cluster, uint32_t leader, uint32_t node);
 // Returns whether the node's disk is an old copy that the node has not recognized.
 bool cluster_is_rolled_back(const struct cluster *cluster, uint32_t node);
 // Returns whether the node's disk has lost data that it has not regained.

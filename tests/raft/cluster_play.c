@@ -20,6 +20,7 @@
 //   call N     read N     change N ID voter|observer|none     transfer N ID     retain N
 //   expect leader N|tagged N|nobody tagged|done COUNT|seen COUNT|applied N INDEX
 //   expect term N TERM|voters N ID...|refused|taken|behind N|level N (lacks data or not)
+//   expect follows N ID (the leader that N names; 0: none)
 #include "raft/cluster_referee.h"
 #include "sim/script/lexer.h"
 
@@ -50,6 +51,7 @@ static void print_event(const struct play *p, const struct cluster_event *what)
         [CLUSTER_EVENT_CALL] = "is called",     [CLUSTER_EVENT_CALL_DONE] = "has done",
         [CLUSTER_EVENT_INSTALL] = "installs",   [CLUSTER_EVENT_READ] = "is read",
         [CLUSTER_EVENT_READ_DONE] = "has read", [CLUSTER_EVENT_DATA_LOST] = "loses data",
+        [CLUSTER_EVENT_CHANGE] = "changes",
     };
     double at_s = (double)cluster_now_ns(p->cluster) / 1e9;
     if (what->type == CLUSTER_EVENT_SEND) {
@@ -288,6 +290,10 @@ static bool is_met(const struct play *p, int first)
     if (strcmp(what, "term") == 0) {
         const struct raft *raft = cluster_raft(p->cluster, node_at(p, first + 1));
         return raft != NULL && raft_term(raft) == count_at(p, first + 2);
+    }
+    if (strcmp(what, "follows") == 0) {
+        const struct raft *raft = cluster_raft(p->cluster, node_at(p, first + 1));
+        return raft != NULL && raft_leader(raft) == count_at(p, first + 2);
     }
     if (strcmp(what, "voters") == 0) {
         return has_voters(p, first + 1);

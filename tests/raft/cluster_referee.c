@@ -218,6 +218,27 @@ static void check_effect(struct cluster_referee *r, const struct cluster *c,
     }
 }
 
+// --- Changes of members --------------------------------------------------------------------------
+
+// RA13: the new list needs a majority to commit anything. The leader cannot know of a failure
+// within its last election timeout, so such a voter counts as working.
+static void check_change(struct cluster_referee *r, const struct cluster *c,
+                         const struct cluster_event *what)
+{
+    bool is_committed;
+    const struct raft_members *members = raft_members(cluster_raft(c, what->node), &is_committed);
+    uint32_t voters = 0, failed = 0;
+    for (uint32_t i = 0; i < members->count; i++) {
+        if (members->list[i].votes) {
+            voters++;
+            failed += cluster_has_long_failed(c, what->node, (uint32_t)members->list[i].id - 1);
+        }
+    }
+    if (voters - failed <= voters / 2) {
+        rule(r, c, RA13, what, "accepts a change after which no majority can commit");
+    }
+}
+
 void cluster_referee_observe(struct cluster_referee *r, const struct cluster *c,
                              const struct cluster_event *what)
 {
@@ -251,6 +272,9 @@ void cluster_referee_observe(struct cluster_referee *r, const struct cluster *c,
     case CLUSTER_EVENT_READ_DONE:
         check_answer(r, c, what);
         return;
+    case CLUSTER_EVENT_CHANGE:
+        check_change(r, c, what);
+        return;
     }
 }
 
@@ -269,7 +293,7 @@ const char *raft_invariant_name(enum raft_invariant ruling)
 {
     static const char *const names[RAFT_INVARIANTS] = {
         [RA0] = "RA0", [RA1] = "RA1", [RA2] = "RA2", [RA3] = "RA3",   [RA4] = "RA4",
-        [RA5] = "RA5", [RA7] = "RA7", [RA8] = "RA8", [RA12] = "RA12",
+        [RA5] = "RA5", [RA7] = "RA7", [RA8] = "RA8", [RA12] = "RA12", [RA13] = "RA13",
     };
     return names[ruling];
 }

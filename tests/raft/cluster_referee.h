@@ -15,6 +15,7 @@ enum raft_invariant {
     RA7,  // calls and reads observe every operation that completed before they began
     RA8,  // at most one member is tagged at a time
     RA12, // a stable leader emerges soon after the last fault
+    RA13, // no change leaves a majority that needs a voter which failed more than T ago
     RAFT_INVARIANTS,
 };
 

@@ -39,7 +39,9 @@ struct member {
     struct span flush;
     double patience; // see cluster_set_election_timeout()
 
-    int64_t election_ns; // for the next start
+    int64_t election_ns;         // for the next start
+    int64_t running_election_ns; // of the last start
+    int64_t failed_ns;           // since when the member is down or frozen, if it is
 
     struct disk disk, copy;
     bool is_hung, is_write_due; // is_write_due: the transaction ends when the disk resumes
@@ -69,6 +71,7 @@ struct cluster {
     struct event_heap queue;
     struct member members[CLUSTER_NODES_MAX];
     bool cut[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX];
+    int64_t cut_ns[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX]; // since when a link is cut, if it is
     int64_t delay_ns[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX];
     int64_t last_ns[CLUSTER_NODES_MAX]
                    [CLUSTER_NODES_MAX]; // arrival time of each link's newest message

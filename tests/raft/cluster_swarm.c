@@ -55,6 +55,7 @@ static void print_event(const struct storm *s, const struct cluster_event *what)
         [CLUSTER_EVENT_CALL] = "call",          [CLUSTER_EVENT_CALL_DONE] = "done",
         [CLUSTER_EVENT_INSTALL] = "installs",   [CLUSTER_EVENT_READ] = "reads",
         [CLUSTER_EVENT_READ_DONE] = "has read", [CLUSTER_EVENT_DATA_LOST] = "loses data",
+        [CLUSTER_EVENT_CHANGE] = "changes",
     };
     double at_s = (double)cluster_now_ns(s->cluster) / 1e9;
     if (what->type == CLUSTER_EVENT_EFFECT) {

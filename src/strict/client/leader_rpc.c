@@ -3,16 +3,21 @@
 #include "leader_rpc.h"
 
 #include "base/util/byte_order.h"
+#include "base/util/time_units.h"
 #include "strict/replica/raft_codec.h"
 
 enum { REQUEST_BYTES = 18, RESPONSE_BYTES = 18 };
+enum { CHANGE_RETRY_MS = 20 };
 
-void leader_rpc_init(struct leader_rpc *rpc, struct replica *replica,
+void leader_rpc_init(struct leader_rpc *rpc, struct replica *replica, int64_t change_timeout_ns,
                      void (*on_response)(void *context, const struct rpc_response *response),
                      bool (*admit)(void *context, uint64_t id), void *context)
 {
-    *rpc = (struct leader_rpc){
-        .replica = replica, .on_response = on_response, .admit = admit, .context = context};
+    *rpc = (struct leader_rpc){.replica = replica,
+                               .change_timeout_ns = change_timeout_ns,
+                               .on_response = on_response,
+                               .admit = admit,
+                               .context = context};
 }
 
 // --- Serving requests on the leader --------------------------------------------------------------
@@ -54,18 +59,57 @@ static void serve_read_index(struct leader_rpc *rpc, struct rpc_pending pending)
     replica_input(rpc->replica, (struct raft_input){.type = RAFT_IN_READ, .ticket = pending.at});
 }
 
-static void change(struct leader_rpc *rpc, struct rpc_pending pending,
-                   const struct rpc_request *request)
+static enum raft_result propose_role(struct leader_rpc *rpc, uint64_t id, enum raft_role role)
 {
-    struct raft_input input = {.type = RAFT_IN_CHANGE, .change = {request->id, request->role}};
-    bool is_admitted = request->role == RAFT_NO_MEMBER || rpc->admit(rpc->context, request->id);
-    enum raft_result result = is_admitted ? replica_input(rpc->replica, input) : RAFT_REFUSED;
-    if (result != RAFT_ACCEPTED) {
+    return replica_input(rpc->replica,
+                         (struct raft_input){.type = RAFT_IN_CHANGE, .change = {id, role}});
+}
+
+// Proposes a membership change, and keeps it pending or responds with the refusal. A voter that has
+// just been added or has just reconnected gets some time for its first response (rule Q27).
+static void try_change(struct leader_rpc *rpc, struct rpc_pending pending, bool is_retry)
+{
+    const struct raft *raft = replica_raft(rpc->replica);
+    enum raft_result result = propose_role(rpc, pending.change.id, pending.change.role);
+    if (result == RAFT_ACCEPTED) {
+        pending.at = raft_last(raft);
+        add_pending(rpc, pending);
+        return;
+    }
+    if (result != RAFT_CHANGING) {
         respond(rpc, &pending, result, 0);
         return;
     }
-    pending.at = raft_last(replica_raft(rpc->replica));
+
+    uint64_t missing = raft_missing_voter(raft, pending.change.id, pending.change.role);
+    if (replica_now_ns() >= pending.change.until_ns || (missing == 0 && !is_retry)) {
+        respond(rpc, &pending, result, missing);
+        return;
+    }
+
+    // Only a member responds to the leader, so a node that is to vote becomes an observer first.
+    struct raft_peer peer;
+    if (pending.change.role == RAFT_VOTER && pending.change.id != replica_id(rpc->replica) &&
+        !raft_peer(raft, pending.change.id, &peer)) {
+        propose_role(rpc, pending.change.id, RAFT_OBSERVER);
+    }
+    pending.change.retry_ns = replica_now_ns() + CHANGE_RETRY_MS * NS_PER_MS;
     add_pending(rpc, pending);
+    replica_schedule_poll(rpc->replica, pending.change.retry_ns);
+}
+
+static void change(struct leader_rpc *rpc, struct rpc_pending pending,
+                   const struct rpc_request *request)
+{
+    if (request->role != RAFT_NO_MEMBER && !rpc->admit(rpc->context, request->id)) {
+        respond(rpc, &pending, RAFT_REFUSED, 0);
+        return;
+    }
+
+    pending.change.id = request->id;
+    pending.change.role = request->role;
+    pending.change.until_ns = replica_now_ns() + rpc->change_timeout_ns;
+    try_change(rpc, pending, false);
 }
 
 static void switch_version(struct leader_rpc *rpc, struct rpc_pending pending, uint32_t version)
@@ -82,7 +126,7 @@ static void switch_version(struct leader_rpc *rpc, struct rpc_pending pending, u
 
 static void serve(struct leader_rpc *rpc, uint64_t from, const struct rpc_request *request)
 {
-    struct rpc_pending pending = {request->type, from, request->ticket, 0};
+    struct rpc_pending pending = {.type = request->type, .from = from, .ticket = request->ticket};
     if (!raft_is_leader(replica_raft(rpc->replica))) {
         respond(rpc, &pending, RAFT_NOT_LEADER, 0);
         return;
@@ -145,14 +189,38 @@ void leader_rpc_on_effect(struct leader_rpc *rpc, const struct raft_effect *effe
     }
 }
 
+static bool is_waiting_change(const struct rpc_pending *pending)
+{
+    return pending->type == RPC_RECONFIGURE && pending->at == 0;
+}
+
+// Goes backwards, because a change that stays pending returns to the end of the list.
+static void retry_changes(struct leader_rpc *rpc)
+{
+    for (uint32_t i = rpc->count; i-- > 0;) {
+        if (i >= rpc->count || !is_waiting_change(&rpc->list[i])) {
+            continue;
+        }
+        struct rpc_pending pending = rpc->list[i];
+        if (replica_now_ns() < pending.change.retry_ns) {
+            replica_schedule_poll(rpc->replica, pending.change.retry_ns);
+            continue;
+        }
+        rpc->list[i] = rpc->list[--rpc->count];
+        try_change(rpc, pending, true);
+    }
+}
+
 void leader_rpc_poll(struct leader_rpc *rpc)
 {
+    retry_changes(rpc);
+
     const struct raft *raft = replica_raft(rpc->replica);
     for (uint32_t i = 0; i < rpc->count;) {
         struct rpc_pending pending = rpc->list[i];
         bool is_complete = raft_committed(raft) >= pending.at;
         bool is_entry = pending.type == RPC_RECONFIGURE || pending.type == RPC_VERSION;
-        if (!is_entry || (!is_complete && raft_is_leader(raft))) {
+        if (!is_entry || is_waiting_change(&pending) || (!is_complete && raft_is_leader(raft))) {
             i++;
             continue;
         }

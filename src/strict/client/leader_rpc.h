@@ -34,7 +34,10 @@ struct rpc_response {
     enum rpc_type type;
     uint64_t ticket;
     enum raft_result result; // RAFT_ACCEPTED on success, otherwise the reason for the refusal
-    uint64_t index; // for a read: the log index that must be applied before the read is served
+    // For a read: the log index that must be applied before the read is served. For a change: the
+    // index of its log entry, or 0 if it was not logged. With RAFT_CHANGING: the id of the voter
+    // that the new majority lacks, or 0. Older releases would reject a new value of `result`.
+    uint64_t index;
 };
 
 enum { RPC_PENDING_MAX = 256 };
@@ -46,10 +49,17 @@ struct rpc_pending {
     // What the request waits for. For a read: the read's sequence number in Raft, which Raft must
     // report as ready. For a change: the index of its log entry, which must be committed.
     uint64_t at;
+    // A membership change whose `at` is 0 is not logged yet, and waits for its majority.
+    struct {
+        uint64_t id;
+        enum raft_role role;
+        int64_t retry_ns, until_ns;
+    } change;
 };
 
 struct leader_rpc {
     struct replica *replica;
+    int64_t change_timeout_ns; // how long a membership change waits for a silent voter
     // Receives the leader's response to a request. May also be called from within
     // leader_rpc_send().
     void (*on_response)(void *context, const struct rpc_response *response);
@@ -60,7 +70,7 @@ struct leader_rpc {
     uint32_t count;
 };
 
-void leader_rpc_init(struct leader_rpc *rpc, struct replica *replica,
+void leader_rpc_init(struct leader_rpc *rpc, struct replica *replica, int64_t change_timeout_ns,
                      void (*on_response)(void *context, const struct rpc_response *response),
                      bool (*admit)(void *context, uint64_t id), void *context);
 
@@ -74,7 +84,8 @@ bool leader_rpc_receive_response(struct leader_rpc *rpc, const uint8_t *body, si
 
 // Responds to pending reads on RAFT_READS_READY and RAFT_READS_FAILED.
 void leader_rpc_on_effect(struct leader_rpc *rpc, const struct raft_effect *effect);
-// Responds to pending changes once they are committed or leadership is lost.
+// Proposes the changes that wait, and responds to pending changes once they are committed or
+// leadership is lost.
 void leader_rpc_poll(struct leader_rpc *rpc);
 
 #endif

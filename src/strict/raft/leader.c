@@ -286,6 +286,7 @@ void leader_receive_append_response(struct raft *r, const struct raft_message *m
         return;
     }
     peer->heard_ns = r->now_ns;
+    peer->is_disconnected = false;
     if (m->election_ns != peer->election_ns) {
         peer->election_ns = m->election_ns;
         update_shortest(r);
@@ -312,7 +313,12 @@ void leader_on_snapshot_sent(struct raft *r, uint64_t id)
 void leader_on_connection_lost(struct raft *r, uint64_t id)
 {
     struct progress *peer = find_peer(r, id);
-    if (peer != NULL && peer->mode != PROGRESS_SNAPSHOT) {
+    if (peer == NULL) {
+        return;
+    }
+
+    peer->is_disconnected = true;
+    if (peer->mode != PROGRESS_SNAPSHOT) {
         probe(peer, peer->match + 1);
     }
 }

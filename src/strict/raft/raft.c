@@ -233,6 +233,7 @@ static void handle(struct raft *r, const struct raft_input *input, struct raft_e
 
 static void run_timers(struct raft *r, struct raft_effects *fx)
 {
+    term_poll_leader(r);
     election_poll(r, fx);
     if (r->term.state == STATE_LEADER) {
         leader_check_quorum(r);
@@ -323,6 +324,9 @@ int64_t raft_deadline_ns(const struct raft *r)
     int64_t due_ns = r->term.election_deadline_ns < transfer_due_ns(r)
                          ? r->term.election_deadline_ns
                          : transfer_due_ns(r);
+    if (term_leader_timeout_ns(r) < due_ns) {
+        due_ns = term_leader_timeout_ns(r);
+    }
     if (r->term.state == STATE_LEADER && leader_due_ns(r) < due_ns) {
         due_ns = leader_due_ns(r);
     }

@@ -2,7 +2,7 @@
 // The Raft state machine of one cluster member (Ongaro, "Consensus: Bridging Theory and Practice",
 // 2014), with pre-vote, leader leases and single-server membership changes. The module is pure:
 // time and randomness are passed in, effects are returned as data, and nothing is allocated.
-// doc/protocol/strict.md defines the rules Q1 to Q25 that the comments cite. T is the election
+// doc/protocol/strict.md defines the rules Q1 to Q27 that the comments cite. T is the election
 // timeout.
 #ifndef RAFT_RAFT_H
 #define RAFT_RAFT_H
@@ -197,7 +197,7 @@ enum raft_result {
     RAFT_TOO_LONG,   // the entry exceeds RAFT_ENTRY_MAX
     // A membership change must wait, for one of these reasons: the previous change is uncommitted,
     // no entry of this term is committed (rule Q7), a leadership transfer is in progress, or the
-    // new majority would need a voter that is catching up after data loss (rule Q12).
+    // new majority would need a voter that is silent (rule Q27) or catching up (rule Q12).
     RAFT_CHANGING,
     RAFT_NO_CHANGE,  // the member already has that role, or is not a valid transfer target
     RAFT_TOO_MANY,   // the limit of voters or members is reached
@@ -315,6 +315,10 @@ void raft_describe_snapshot(const struct raft *raft, uint64_t index,
 
 // Returns the latest configuration in the log and reports whether that configuration is committed.
 const struct raft_members *raft_members(const struct raft *raft, bool *committed);
+
+// Returns a silent or recovering voter without which the leader could not commit the change of
+// member `id` to `role`, or 0 if there is none (rule Q27).
+uint64_t raft_missing_voter(const struct raft *raft, uint64_t id, enum raft_role role);
 
 // Reports the highest log index that a peer is known to have stored (0 while it is catching up
 // after data loss), and the time of its last response. Returns false if this member is not the

@@ -116,6 +116,7 @@ struct progress {
     // True if the peer's last response said that it is recovering from data loss. The peer keeps
     // saying so until the leader tells it that the recovery is complete.
     bool awaits_release;
+    bool is_disconnected; // the connection has broken since the peer's last response (rule Q27)
 };
 
 struct follower_state {

@@ -18,16 +18,58 @@ static bool may_change(const struct raft *r)
            r->transfer.to == 0 && leader_voters_back_lease(r);
 }
 
-// Returns whether a proposed member list could be committed: more than half of its voters must have
-// intact data, because a voter that is recovering from data loss does not count (rule Q12).
-static bool has_able_majority(const struct raft *r, const struct raft_members *members)
+// Returns whether the leader can count on a member to store the next entry (rule Q27).
+static bool is_able(const struct raft *r, uint64_t id)
+{
+    if (id == r->config.id) {
+        return true;
+    }
+
+    // A node that is not a member yet has never responded.
+    const struct progress *peer = leader_progress(r, id);
+    if (peer == NULL) {
+        return false;
+    }
+
+    // A voter that is recovering from data loss does not count (rule Q12).
+    if (peer->awaits_release) {
+        return false;
+    }
+    if (peer->is_disconnected) {
+        return false;
+    }
+
+    // The heartbeat's own time counts, because its response may have waited in a queue.
+    return peer->round_ns != 0 && r->now_ns - peer->round_ns < r->config.election_ns;
+}
+
+// Returns 0 if most voters of a proposed member list are able, and otherwise one that is not. A
+// list applies as soon as it is logged, so one that cannot be committed would stop the cluster.
+static uint64_t find_missing_voter(const struct raft *r, const struct raft_members *members)
 {
     uint32_t able = 0;
+    uint64_t missing = 0;
     for (uint32_t i = 0; i < members->count; i++) {
-        const struct progress *peer = leader_progress(r, members->list[i].id);
-        able += members->list[i].votes && (peer == NULL || !peer->awaits_release);
+        if (!members->list[i].votes) {
+            continue;
+        }
+        if (is_able(r, members->list[i].id)) {
+            able++;
+        } else {
+            missing = members->list[i].id;
+        }
     }
-    return able > configuration_voter_count(members) / 2;
+    return able > configuration_voter_count(members) / 2 ? 0 : missing;
+}
+
+uint64_t raft_missing_voter(const struct raft *r, uint64_t id, enum raft_role role)
+{
+    struct raft_members members = r->configuration.members;
+    if (r->term.state != STATE_LEADER ||
+        configuration_change(&members, id, role) != RAFT_ACCEPTED) {
+        return 0;
+    }
+    return find_missing_voter(r, &members);
 }
 
 enum raft_result reconfigure_propose(struct raft *r, uint64_t id, enum raft_role role)
@@ -44,7 +86,7 @@ enum raft_result reconfigure_propose(struct raft *r, uint64_t id, enum raft_role
     if (result != RAFT_ACCEPTED) {
         return result;
     }
-    if (!has_able_majority(r, &members)) {
+    if (find_missing_voter(r, &members) != 0) {
         return RAFT_CHANGING;
     }
     uint32_t len = configuration_encode(&members, bytes);

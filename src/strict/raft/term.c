@@ -212,6 +212,22 @@ void term_on_leader_down(struct raft *r)
     }
 }
 
+int64_t term_leader_timeout_ns(const struct raft *r)
+{
+    // A member that may campaign forgets the leader when it does so.
+    if (r->term.state != STATE_FOLLOWER || r->term.leader == 0 || may_campaign(r)) {
+        return RAFT_NEVER;
+    }
+    return r->term.sticky_until_ns + r->config.election_ns;
+}
+
+void term_poll_leader(struct raft *r)
+{
+    if (r->now_ns >= term_leader_timeout_ns(r)) {
+        r->term.leader = 0;
+    }
+}
+
 bool term_is_sticky(const struct raft *r)
 {
     return r->term.state == STATE_LEADER || r->now_ns < r->term.sticky_until_ns;

@@ -46,4 +46,10 @@ void term_on_leader_down(struct raft *r);
 // rule Q3).
 bool term_is_sticky(const struct raft *r);
 
+// Returns when a member that cannot campaign, such as an observer, forgets a silent leader: after
+// 2 T, by which time every voter has done so. Returns RAFT_NEVER for any other member.
+int64_t term_leader_timeout_ns(const struct raft *r);
+// Forgets the leader once that time has come.
+void term_poll_leader(struct raft *r);
+
 #endif
