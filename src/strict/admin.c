@@ -3,13 +3,40 @@
 // application-defined objects to a newer version.
 #include "strict_internal.h"
 
-static void complete_request(struct admin_request *admin, int result)
+#include <cbor.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { REFUSAL_MAX = 256, CBOR_HEAD_MAX = 9 };
+
+static void complete_with(struct admin_request *admin, int result, const void *answer, size_t len)
 {
     struct admin_request last = *admin;
     admin->ticket = 0;
     if (last.on_response != NULL) {
-        last.on_response(last.context, result, NULL, 0, 0);
+        last.on_response(last.context, result, answer, len, 0);
     }
+}
+
+static void complete_request(struct admin_request *admin, int result)
+{
+    complete_with(admin, result, NULL, 0);
+}
+
+// Completes a change that the leader has refused because the new majority needs `voter` (rule Q27).
+static void refuse_change(const struct actor_strict *s, struct admin_request *admin, uint64_t voter)
+{
+    char text[REFUSAL_MAX];
+    snprintf(text, sizeof text,
+             "refused: the cluster would lose its majority, because %s is silent or still catching "
+             "up; bring that node back, or remove it first",
+             strict_member_name(s, voter).text);
+
+    uint8_t answer[CBOR_HEAD_MAX + REFUSAL_MAX];
+    size_t len = strlen(text);
+    size_t head = cbor_encode_string_start(len, answer, sizeof answer);
+    memcpy(answer + head, text, len + 1);
+    complete_with(admin, ACTOR_BUSY, answer, head + len);
 }
 
 void admin_poll(struct actor_strict *s, int64_t now_ns)
@@ -42,19 +69,40 @@ void admin_abort_all(struct actor_strict *s)
     }
 }
 
+static int result_of(const struct rpc_response *response)
+{
+    switch (response->result) {
+    case RAFT_ACCEPTED:
+        return ACTOR_DONE;
+    case RAFT_NO_CHANGE:
+        return ACTOR_EXISTS;
+    case RAFT_NOT_LEADER:
+        // The next leader may still commit an entry that this one has logged.
+        return response->index != 0 ? ACTOR_UNKNOWN : ACTOR_NO_LEADER;
+    case RAFT_CHANGING:
+    case RAFT_BUSY:
+        return ACTOR_BUSY;
+    case RAFT_LAST_VOTER:
+        return ACTOR_BAD;
+    case RAFT_REFUSED:
+        return ACTOR_DENIED;
+    case RAFT_TOO_LONG:
+    case RAFT_TOO_MANY:
+        break;
+    }
+    return ACTOR_FULL;
+}
+
 void admin_on_response(struct actor_strict *s, const struct rpc_response *response)
 {
-    int result = response->result == RAFT_ACCEPTED     ? ACTOR_DONE
-                 : response->result == RAFT_NO_CHANGE  ? ACTOR_EXISTS
-                 : response->result == RAFT_NOT_LEADER ? ACTOR_NO_LEADER
-                 : response->result == RAFT_CHANGING   ? ACTOR_BUSY
-                 : response->result == RAFT_BUSY       ? ACTOR_BUSY
-                 : response->result == RAFT_LAST_VOTER ? ACTOR_BAD
-                 : response->result == RAFT_REFUSED    ? ACTOR_DENIED
-                                                       : ACTOR_FULL;
     for (int i = 0; i < ADMIN_MAX; i++) {
-        if (response->ticket != 0 && s->admin[i].ticket == response->ticket) {
-            complete_request(&s->admin[i], result);
+        if (response->ticket == 0 || s->admin[i].ticket != response->ticket) {
+            continue;
+        }
+        if (response->result == RAFT_CHANGING && response->index != 0) {
+            refuse_change(s, &s->admin[i], response->index);
+        } else {
+            complete_request(&s->admin[i], result_of(response));
         }
     }
 }

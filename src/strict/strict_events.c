@@ -98,12 +98,7 @@ void strict_end_role(struct actor_strict *s, const char *reason)
 
 // --- The cluster ---------------------------------------------------------------------------------
 
-// A member's name, or its id if it has not announced a name yet.
-struct name_text {
-    char text[NODE_NAME_MAX];
-};
-
-static struct name_text name_of_member(const struct actor_strict *s, uint64_t id)
+struct name_text strict_member_name(const struct actor_strict *s, uint64_t id)
 {
     struct name_text name;
     const char *known = membership_name(&s->membership, id);
@@ -129,7 +124,7 @@ static void emit_ping(struct actor_strict *s, int64_t now_ns)
         s->ping_ns = now_ns + NAME_POLL_MS * NS_PER_MS;
         return;
     }
-    struct name_text name = name_of_member(s, s->leader);
+    struct name_text name = strict_member_name(s, s->leader);
     s->ping_ns = now_ns + engine_params(s->actor->engine)->cycle_ns / 2;
     strict_emit(
         s, (struct actor_event){.type = ACTOR_EVENT_PING, .leader = name.text, .value = "null"});
@@ -144,7 +139,7 @@ static void emit_members(struct actor_strict *s)
     struct actor_event event = {.type = ACTOR_EVENT_STRICT_MEMBERS};
     membership_on_configuration(&s->membership, &members);
     for (uint32_t i = 0; i < members.count; i++) {
-        names[i] = name_of_member(s, members.list[i].id);
+        names[i] = strict_member_name(s, members.list[i].id);
         if (members.list[i].votes) {
             voters[event.voters.count++] = names[i].text;
         } else {
@@ -241,10 +236,29 @@ void strict_on_failed(void *context, const char *errmsg)
     strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_FAILED, .reason = errmsg});
 }
 
+// Returns the record of a foreign node. A new node replaces the one that has been silent longest.
+static struct foreign_node *record_foreign(struct actor_strict *s, uint64_t id)
+{
+    struct foreign_node *oldest = s->foreign;
+    for (struct foreign_node *node = s->foreign; node < s->foreign + RAFT_MEMBERS_MAX; node++) {
+        if (node->id == id) {
+            return node;
+        }
+        if (node->seen_ns < oldest->seen_ns) {
+            oldest = node;
+        }
+    }
+    *oldest = (struct foreign_node){.id = id};
+    return oldest;
+}
+
 void strict_on_foreign(void *context, uint64_t id, uint64_t cluster)
 {
     struct actor_strict *s = context;
-    struct name_text name = name_of_member(s, id);
+    struct foreign_node *node = record_foreign(s, id);
+    node->seen_ns = replica_now_ns();
+
+    struct name_text name = strict_member_name(s, id);
     if (ratelimit_allow(&s->foreign_log, replica_now_ns())) {
         char text[256];
         snprintf(text, sizeof text,
@@ -253,7 +267,10 @@ void strict_on_foreign(void *context, uint64_t id, uint64_t cluster)
                  name.text, cluster);
         strict_log(s, ACTOR_LOG_WARNING, text);
     }
-    strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STRICT_FOREIGN, .member = name.text});
+    if (ratelimit_allow(&node->events, replica_now_ns())) {
+        strict_emit(s,
+                    (struct actor_event){.type = ACTOR_EVENT_STRICT_FOREIGN, .member = name.text});
+    }
 }
 
 void strict_on_change(void *context, const char *object, const char *key, uint64_t index)

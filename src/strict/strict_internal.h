@@ -23,6 +23,13 @@ struct admin_request {
     uint64_t leader; // the member that was asked
 };
 
+// A node of another cluster, with which this member has had a connection.
+struct foreign_node {
+    uint64_t id; // 0: the slot is free
+    int64_t seen_ns;
+    struct ratelimit events;
+};
+
 struct actor_strict {
     struct actor *actor;
     struct actor_strict_config config;
@@ -54,6 +61,7 @@ struct actor_strict {
     // Until this time, wait for the leader's name instead of reporting the leader by its id.
     int64_t unnamed_until_ns;
     struct ratelimit foreign_log;
+    struct foreign_node foreign[RAFT_MEMBERS_MAX];
     bool is_ready, is_lost, is_in_callback;
     bool wants_solo;  // actor_strict_solo() was called, and waits for the store to become idle
     bool has_created; // the cluster requested by actor_strict_create() has been created
@@ -66,7 +74,13 @@ struct actor_strict {
     LINK_LOCK_SCOPE((s)->actor->link); \
     link_wake(held)
 
+// A member's name, or its id if it has not announced a name yet.
+struct name_text {
+    char text[NODE_NAME_MAX];
+};
+
 // Defined in strict_events.c.
+struct name_text strict_member_name(const struct actor_strict *s, uint64_t id);
 struct raft_members strict_members(const struct actor_strict *s);
 void strict_log(void *context, int level, const char *text);
 // Emits an event with the Raft term added.

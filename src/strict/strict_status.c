@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { FOREIGN_S = 10 };
+
 struct id_text {
     char text[17];
 };
@@ -135,6 +137,39 @@ static json_t *missing_json(const struct missing_report *report)
     return list;
 }
 
+// Lists the nodes of other clusters that still run. Their connections are refused, and one side
+// dials again within two election timeouts, or somewhat later if it has to try several addresses.
+static json_t *foreign_json(const struct actor_strict *s, int64_t now_ns)
+{
+    int64_t timeout_ns = FOREIGN_S * NS_PER_S + 4 * s->config.election_ns;
+    json_t *list = json_array();
+    for (int i = 0; i < RAFT_MEMBERS_MAX; i++) {
+        if (s->foreign[i].id != 0 && now_ns - s->foreign[i].seen_ns < timeout_ns) {
+            json_array_append_new(list, name_or_null(s, s->foreign[i].id));
+        }
+    }
+    return list;
+}
+
+// Returns why this node knows that its store is no full copy of the cluster's data, or NULL.
+static const char *why_stale(const struct actor_strict *s)
+{
+    if (raft_is_catching_up(replica_raft(s->replica))) {
+        return "this member's store has lost data";
+    }
+    // One of two voters does not catch up, but gets its lost entries from the first leader.
+    if (replica_has_lost_tail(s->replica) && !s->is_ready) {
+        return "this member's store has lost data";
+    }
+    if (s->membership.is_removed || s->membership.is_dismissed) {
+        return "this node was removed from the cluster";
+    }
+    if (strcmp(role_of(s), "none") == 0) {
+        return "this node has not been added to a cluster";
+    }
+    return NULL;
+}
+
 static json_t *health_json(const struct actor_strict *s)
 {
     struct missing_report report;
@@ -193,6 +228,9 @@ int actor_strict_status(const struct actor_strict *s, char *text, size_t size)
         "objects", (json_int_t)objects_bytes(replica_objects(s->replica)), "store",
         s->config.store[0] != '\0' ? s->config.store : "none", "drops", drops_json(s));
     json_object_update_new(json, health_json(s));
+    json_object_update_new(json,
+                           json_pack("{s:o, s:s?}", "foreign", foreign_json(s, replica_now_ns()),
+                                     "stale", why_stale(s)));
     size_t len = json_dumpb(json, text, size, JSON_REAL_PRECISION(12));
     json_decref(json);
     if (len == 0 || len >= size) {

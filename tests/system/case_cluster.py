@@ -159,7 +159,7 @@ def cluster_rejoins(world: World) -> None:
     await_one_cluster(world, nodes)
     check(add(away) == 1, "the node is a member again")
     world.wait("removal", 10, lambda: ctl(first, "strict", "remove", away.name).returncode == 0)
-    world.wait("warning", 10, lambda: away.said("was removed from the cluster; add it again"))
+    world.wait("warning", 10, lambda: away.said("was removed from the cluster; restart it"))
     check(away.name not in dict(roles(first)), "the removed node has rejoined")
 
 

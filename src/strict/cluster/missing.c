@@ -98,7 +98,9 @@ static void describe_members(const struct membership *m, const struct raft_membe
     }
     if (m->is_dismissed) {
         snprintf(report->waits_for, sizeof report->waits_for,
-                 "this node was removed from the cluster; add it again, or restart it");
+                 "this node was removed from the cluster; restart it, or run `actorctl strict add "
+                 "%s` on a member",
+                 m->config.name);
     } else if (m->is_removed) {
         snprintf(report->waits_for, sizeof report->waits_for,
                  "this node was replaced, and waits for the leader to add it again");

@@ -332,6 +332,10 @@ static bool read_state(struct restore_state *restore, const struct store_snapsho
     return ok && !restore->is_invalid && restore->last >= base.index;
 }
 
+#define RECOVERY_TEXT                                                                          \
+    "a leader will send the data if the other members can elect one; if they cannot, see \"A " \
+    "lost majority\" in doc/optional/strict.md"
+
 static bool has_other_voter(const struct replica *r, const struct raft_members *members)
 {
     for (uint32_t i = 0; i < members->count; i++) {
@@ -348,8 +352,7 @@ static bool salvage(struct replica *r)
 {
     static const struct raft_snapshot empty;
     char text[2 * sizeof r->errmsg + PATH_MAX];
-    snprintf(text, sizeof text,
-             "%s; the file is kept as %s.damaged, and the data will come from the other members",
+    snprintf(text, sizeof text, "%s; the file is kept as %s.damaged; " RECOVERY_TEXT,
              store_error(r->store), r->config.file);
     replica_set_meta(r, STORE_COMPACTED, NULL, 0);
     replica_set_meta(r, "catching-up", "1", 1);
@@ -382,7 +385,7 @@ static int recover_lost_tail(struct replica *r, const struct raft_members *membe
 {
     static const char cause[] = "it lacks its last transactions, because its write-ahead log is "
                                 "damaged or missing, or it is an old copy";
-    char text[sizeof r->errmsg + PATH_MAX];
+    char text[2 * sizeof r->errmsg + PATH_MAX];
     if (!has_other_voter(r, members)) {
         snprintf(text, sizeof text,
                  "%s; restore a backup, or delete its " STORE_MARK_SUFFIX
@@ -391,11 +394,11 @@ static int recover_lost_tail(struct replica *r, const struct raft_members *membe
                  cause);
         return fail_to_load(r, text, false, errmsg, size);
     }
-    snprintf(text, sizeof text,
-             "the store %s is incomplete: %s; the data will come from the other members",
-             r->config.file, cause);
+    snprintf(text, sizeof text, "the store %s is incomplete: %s; " RECOVERY_TEXT, r->config.file,
+             cause);
     r->config.callbacks->log(r->config.context, LOG_ERR, text);
     if (members->count == 2 && members->list[0].votes && members->list[1].votes) {
+        r->has_lost_tail = true;
         return 0;
     }
     replica_set_meta(r, "catching-up", "1", 1);

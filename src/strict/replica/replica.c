@@ -421,6 +421,11 @@ uint64_t replica_id(const struct replica *r)
     return r->me.id;
 }
 
+bool replica_has_lost_tail(const struct replica *r)
+{
+    return r->has_lost_tail;
+}
+
 uint64_t replica_cluster(const struct replica *r)
 {
     return r->me.cluster;

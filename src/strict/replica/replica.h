@@ -73,6 +73,9 @@ struct replica_flushes replica_flushes(const struct replica *replica);
 
 uint64_t replica_id(const struct replica *replica);
 uint64_t replica_cluster(const struct replica *replica); // returns the cluster id; 0: none yet
+// Returns whether the store lacked its last transactions at the start, in one of only two members.
+// Such a member still votes, so raft_is_catching_up() does not show the loss (rule Q23).
+bool replica_has_lost_tail(const struct replica *replica);
 // Returns the id of the cluster that this member voted to form under an earlier release; 0: none.
 uint64_t replica_bootstrap_vote(const struct replica *replica);
 const struct raft *replica_raft(const struct replica *replica);

@@ -72,7 +72,8 @@ struct replica {
     char former_owner[65]; // the node from which this process has taken over the store; "": none
     // Stored log entries are being applied again after a start, without callbacks.
     bool is_replaying;
-    char errmsg[256]; // the failure message; "" once reported
+    bool has_lost_tail; // see replica_has_lost_tail()
+    char errmsg[256];   // the failure message; "" once reported
     struct raft_save save;
     uint64_t stored_seq;
     // The member's identity, term or vote (`me`) has changes that are not yet stored.
