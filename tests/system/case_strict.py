@@ -211,6 +211,7 @@ def strict_add_makes_an_observer(world: World) -> None:
     for action, role in (("add", "observer"), ("promote", "voter")):
         done = ctl(first, "strict", action, second.name)
         check(done.returncode == 0, done.stderr)
+        check((f"`actorctl strict promote {second.name}`" in done.stderr) == (action == "add"), done)
         wait_until(now() + 2 * LONG_ELECTION)  # the leader considers a promotion ten times in each election timeout
         roles = {member["name"]: member["role"] for member in ask(first, "strict", "status")["members"]}
         check(roles == {first.name: "voter", second.name: role}, roles)
@@ -285,7 +286,7 @@ def strict_disaster(world: World) -> None:
     check(ctl(old, "strict", "reset", "--delete").returncode == 0, "it can begin anew")
     world.wait("the state", 10, lambda: ask(old, "read", "--read", "here", "counter/c", "get")["answer"] == 3)
     refused = ctl(old, "strict", "restore", backup)
-    check(refused.returncode != 0 and "reset it first" in refused.stderr, refused)
+    check(refused.returncode != 0 and "Restoring a backup" in refused.stderr, refused)
     for node in (nodes[0], old):
         node.kill()
     fresh = members(world, "d", store=True)[0]

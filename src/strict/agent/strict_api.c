@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
-// The routes and metrics of strict groups (doc/api.md).
+// The routes and metrics of strict groups (doc/api.md), and their cause of the verdict.
 #include "daemon/agent/agent.h"
 #include "daemon/api/api.h"
 #include "daemon/api/api_state.h"
 #include "daemon/api/metrics.h"
+#include "daemon/verdict/rules/verdict.h"
 #include "strict_routes.h"
 
 #include <jansson.h>
@@ -120,4 +121,32 @@ static const struct api_extension extension = {.routes = routes,
                                                .clients_max = strict_routes_clients_max,
                                                .print_metrics = print_strict_groups};
 
-const struct module strict_api_module = {.api = &extension};
+// The module has no state, but only a module with a `self` is asked for its causes.
+static enum status open_module(struct agent *agent, void **self)
+{
+    *self = agent;
+    return STATUS_OK;
+}
+
+static void add_causes(void *self, const struct agent_group *group, struct causes *causes)
+{
+    (void)self;
+    json_t *status = api_state_strict_json(group);
+    char names[SENTENCE_BYTES] = "";
+    const json_t *name;
+    size_t i;
+    json_array_foreach(json_object_get(status, "foreign"), i, name)
+    {
+        sentence_add(names, ", ", "%s", json_string_value(name));
+    }
+    json_decref(status);
+
+    if (names[0] != '\0') {
+        causes_add(causes, CAUSE_STRICT_FOREIGN,
+                   "a lock may have two holders, because this group has another cluster, on %s",
+                   names);
+    }
+}
+
+const struct module strict_api_module = {
+    .api = &extension, .open = open_module, .add_causes = add_causes};

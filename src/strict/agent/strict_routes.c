@@ -94,6 +94,7 @@ struct pending {
     char *export_path;        // temporary database copy for a backup download, or NULL
     char *object, *operation; // names from a call request; otherwise NULL
     bool is_read;
+    json_t *remarks; // further fields of the response if the request succeeds, or NULL
 };
 
 static void pending_free(struct pending *pending)
@@ -101,6 +102,7 @@ static void pending_free(struct pending *pending)
     free(pending->export_path);
     free(pending->object);
     free(pending->operation);
+    json_decref(pending->remarks);
     free(pending);
 }
 
@@ -180,6 +182,17 @@ static void write_result(struct stream *stream, int result, const void *value, s
     free(text);
 }
 
+// Takes the reference to `json`.
+static void write_json(struct stream *stream, json_t *json)
+{
+    char *text = json_dumps(json, 0);
+    if (text != NULL) {
+        stream_write(stream, text, strlen(text));
+    }
+    free(text);
+    json_decref(json);
+}
+
 static void pending_finish(struct pending *pending)
 {
     pending->has_responded = true;
@@ -197,12 +210,14 @@ static void write_bad_call(const struct pending *pending, uint64_t index)
                                                pending->is_read, message, sizeof message) > 0;
     json_t *json = json_pack("{s:s, s:n, s:I, s:s*}", "result", "bad", "answer", "index",
                              (json_int_t)index, "message", is_explained ? message : NULL);
-    char *text = json_dumps(json, 0);
-    if (text != NULL) {
-        stream_write(pending->stream, text, strlen(text));
-    }
-    free(text);
-    json_decref(json);
+    write_json(pending->stream, json);
+}
+
+static void write_done_with_remarks(const struct pending *pending)
+{
+    json_t *json = json_pack("{s:s, s:n, s:i}", "result", "done", "answer", "index", 0);
+    json_object_update(json, pending->remarks);
+    write_json(pending->stream, json);
 }
 
 static void on_result(void *context, int result, const void *value, size_t len, uint64_t index)
@@ -211,6 +226,8 @@ static void on_result(void *context, int result, const void *value, size_t len, 
     if (pending->stream != NULL && result == ACTOR_BAD && pending->object != NULL &&
         pending->operation != NULL) {
         write_bad_call(pending, index);
+    } else if (pending->stream != NULL && result == ACTOR_DONE && pending->remarks != NULL) {
+        write_done_with_remarks(pending);
     } else if (pending->stream != NULL) {
         write_result(pending->stream, result, value, len, index);
     }
@@ -358,12 +375,8 @@ static json_t *export_open(struct exported *copy, const char *path)
 static void respond_with_export(const struct pending *pending)
 {
     json_t *response = export_open(&exports[pending->group->number], pending->export_path);
-    char *text = json_dumps(response, 0);
-    if (text != NULL) {
-        stream_write(pending->stream, text, strlen(text));
-    }
-    free(text);
-    json_decref(response);
+    json_object_update(response, pending->remarks);
+    write_json(pending->stream, response);
 }
 
 static void on_exported(void *context, int result, const void *value, size_t len, uint64_t index)
@@ -400,6 +413,26 @@ static char *prepare_export(const struct agent_group *group, struct response *re
     return path;
 }
 
+// Returns the fields that say why a backup from this node may have old data, or NULL.
+static json_t *backup_remarks(const struct agent_group *group)
+{
+    json_t *status = api_state_strict_json(group), *remarks = NULL;
+    const char *cause = json_string_value(json_object_get(status, "stale"));
+    if (cause != NULL) {
+        remarks = json_pack("{s:b, s:o}", "stale", true, "warning",
+                            json_sprintf("the backup is written, but its data may be old or "
+                                         "missing, because %s; make a backup on an intact member",
+                                         cause));
+    } else if (!json_is_true(json_object_get(status, "quorum"))) {
+        // The recovery from a lost majority needs such a backup, so it is no failure.
+        remarks = json_pack("{s:s}", "warning",
+                            "the backup is written, but this member has no leader, so another "
+                            "member may have newer data");
+    }
+    json_decref(status);
+    return remarks;
+}
+
 static void export_store(struct agent_group *group, struct response *response)
 {
     char *path = prepare_export(group, response);
@@ -409,6 +442,7 @@ static void export_store(struct agent_group *group, struct response *response)
         return;
     }
     pending->export_path = path;
+    pending->remarks = backup_remarks(group);
     export_close(&exports[group->number]);
     unlink(path); // a crash may have left an old copy
     if (actor_strict_backup(group->strict, path, on_exported, pending) != ACTOR_OK) {
@@ -456,23 +490,103 @@ static void download(const struct agent_group *group, const json_t *body, struct
 
 // --- Members -------------------------------------------------------------------------------------
 
-static void change_role(struct agent_group *group, const char *node, enum actor_role role,
-                        int64_t timeout_ns, struct response *response)
+static bool has_text(const json_t *object, const char *key, const char *text)
+{
+    const char *value = json_string_value(json_object_get(object, key));
+    return value != NULL && strcmp(value, text) == 0;
+}
+
+// Returns the warning for an `add` that takes a voter's vote, or NULL for any other node.
+static json_t *add_remarks(const struct agent_group *group, const char *node)
+{
+    json_t *status = api_state_strict_json(group);
+    int named = 0, voters = 0; // a node that has lost its store is listed twice for a while
+    const json_t *member;
+    size_t i;
+    json_array_foreach(json_object_get(status, "members"), i, member)
+    {
+        if (has_text(member, "name", node) || has_text(member, "id", node)) {
+            named++;
+            voters += has_text(member, "role", "voter");
+        }
+    }
+    json_decref(status);
+
+    if (voters == 0 || voters < named) {
+        return NULL;
+    }
+    return json_pack("{s:o}", "warning",
+                     json_sprintf("%s was a voter, and has lost its vote; unless the leader gives "
+                                  "it back, run `actorctl strict promote %s`",
+                                  node, node));
+}
+
+// Returns the message for a change that was not made, or NULL if its result says enough.
+static json_t *explain_refusal(const struct agent_group *group, int result, const void *value,
+                               size_t len)
+{
+    json_t *message = NULL;
+    if (result == ACTOR_BUSY && len > 0) {
+        char *text = answer_text(value, len);
+        message = text != NULL ? json_loads(text, JSON_DECODE_ANY, NULL) : NULL;
+        free(text);
+    } else if (result == ACTOR_NO_LEADER) {
+        json_t *status = api_state_strict_json(group);
+        const char *obstacle = json_string_value(json_object_get(status, "waits_for"));
+        if (obstacle != NULL) {
+            message = json_sprintf("no-leader, so nothing was changed: %s", obstacle);
+        }
+        json_decref(status);
+    }
+    return message;
+}
+
+static void on_changed(void *context, int result, const void *value, size_t len, uint64_t index)
+{
+    struct pending *pending = context;
+    json_t *message =
+        pending->stream != NULL ? explain_refusal(pending->group, result, value, len) : NULL;
+    if (message == NULL) {
+        on_result(pending, result, value, len, index);
+        return;
+    }
+
+    write_json(pending->stream,
+               json_pack("{s:s, s:n, s:i, s:o}", "result", actor_result_name(result), "answer",
+                         "index", 0, "message", message));
+    pending_finish(pending);
+}
+
+static void change_role(struct agent_group *group, const json_t *body, const char *node,
+                        enum actor_role role, struct response *response)
 {
     struct pending *pending = defer_response(group, response);
-    if (pending != NULL && actor_strict_change(group->strict, node, role, timeout_ns, on_result,
-                                               pending) != ACTOR_OK) {
+    if (pending == NULL) {
+        return;
+    }
+
+    if (has_text(body, "do", "add")) {
+        pending->remarks = add_remarks(group, node);
+    }
+    if (actor_strict_change(group->strict, node, role, time_of(body, "timeout", TIMEOUT_S),
+                            on_changed, pending) != ACTOR_OK) {
         on_result(pending, ACTOR_NONE, NULL, 0, 0);
     }
 }
 
 static void back_up(struct agent_group *group, const char *file, struct response *response)
 {
-    struct pending *pending = file != NULL ? defer_response(group, response) : NULL;
     if (file == NULL) {
         response_error(response, BAD_REQUEST, "the file name is missing");
-    } else if (pending != NULL &&
-               actor_strict_backup(group->strict, file, on_result, pending) != ACTOR_OK) {
+        return;
+    }
+    struct pending *pending = defer_response(group, response);
+    if (pending == NULL) {
+        return;
+    }
+
+    pending->remarks = backup_remarks(group);
+    if (actor_strict_backup(group->strict, file, on_result, pending) != ACTOR_OK) {
         on_result(pending, ACTOR_NONE, NULL, 0, 0);
     }
 }
@@ -503,8 +617,10 @@ static void restore(struct agent_group *group, const char *file, struct response
     if (file == NULL || file[0] != '/') {
         response_error(response, BAD_REQUEST, "the backup must be given as an absolute path");
     } else if (!is_free) {
-        response_error(response, CONFLICT,
-                       "this node is in a cluster: reset it first (actorctl strict reset)");
+        response_error(
+            response, CONFLICT,
+            "this node is in a cluster, and would rejoin it after a reset; to replace the "
+            "cluster's data, follow \"Restoring a backup\" in doc/optional/strict.md");
     } else if (access(file, R_OK) != 0) {
         response_error(response, BAD_REQUEST, "the agent cannot read %s: %s", file,
                        strerror(errno));
@@ -570,7 +686,7 @@ void strict_routes_change(struct agent_group *group, const json_t *body, struct 
     node = node != NULL ? node : actor_link_name(group->agent->link);
     for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
         if (strcmp(action, roles[i].action) == 0) {
-            change_role(group, node, roles[i].role, time_of(body, "timeout", TIMEOUT_S), response);
+            change_role(group, body, node, roles[i].role, response);
             return;
         }
     }

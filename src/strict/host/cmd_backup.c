@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "cmd_backup.h"
 
+#include "results.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -20,6 +22,7 @@ struct download {
     int fd;           // the temporary file that receives the download
     json_int_t id;    // the agent's ID for the exported copy
     json_int_t bytes; // total size of the exported copy
+    json_t *response; // the agent's response to the export, or NULL
     bool is_unsupported;
 };
 
@@ -61,7 +64,7 @@ static int start_export(struct download *download)
                            &download->bytes) != 0) {
         status = fail_response(response);
     }
-    json_decref(response);
+    download->response = response;
     free(text);
     return status;
 }
@@ -179,6 +182,18 @@ static bool fall_back_to_agent(const char *reason)
     return false;
 }
 
+// Reports a written backup as the agent does when it writes the file. Returns the exit status.
+static int report_written(json_t *response, bool is_json)
+{
+    if (is_json) {
+        json_object_set_new(response, "answer", json_null());
+        json_object_set_new(response, "index", json_integer(0));
+        json_dumpf(response, stdout, 0);
+        putchar('\n');
+    }
+    return results_print_warning(response);
+}
+
 bool cmd_backup_download(const struct agent *agent, const struct args *args, const char *file,
                          int *status)
 {
@@ -200,9 +215,10 @@ bool cmd_backup_download(const struct agent *agent, const struct args *args, con
     close(download.fd);
     if (*status != STATUS_OK) {
         unlink(temporary);
-    } else if (args->is_json) {
-        puts("{\"result\": \"done\", \"answer\": null, \"index\": 0}");
+    } else {
+        *status = report_written(download.response, args->is_json);
     }
+    json_decref(download.response);
     return !download.is_unsupported ||
            fall_back_to_agent("the agent's version is too old to send its store");
 }

@@ -70,7 +70,7 @@ static int print_result(const json_t *request, const json_t *response, bool is_j
     } else {
         return results_print_refusal(request, response);
     }
-    return is_done ? STATUS_OK : STATUS_REFUSED;
+    return is_done ? results_print_warning(response) : STATUS_REFUSED;
 }
 
 static int post(const struct agent *agent, const struct args *args, const char *resource,
@@ -160,6 +160,12 @@ static void print_problems(const json_t *strict)
         escape_print(stdout, line);
         putchar('\n');
     }
+    json_array_foreach(json_object_get(strict, "foreign"), i, member)
+    {
+        fputs("in another cluster, so a lock may have two holders: ", stdout);
+        escape_print(stdout, json_is_string(member) ? json_string_value(member) : "");
+        putchar('\n');
+    }
 }
 
 static int show_members(const struct agent *agent, const struct args *args)
@@ -225,6 +231,10 @@ int cmd_strict(const struct agent *agent, const struct args *args)
     }
     if (strcmp(action, "reset") == 0 && !args->deletes) {
         return fail(STATUS_USAGE, "all of this member's data will be lost; confirm with --delete");
+    }
+    if (operand == NULL && strcmp(action, "remove") == 0) {
+        return fail(STATUS_USAGE,
+                    "strict remove needs a NODE; `actorctl strict leave` removes this node");
     }
     if (operand != NULL && strcmp(action, "backup") == 0) {
         int status = STATUS_REFUSED;

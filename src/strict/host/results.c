@@ -31,6 +31,10 @@ static const struct wording {
     {"full", "", NULL, "the cluster already has the maximum number of members or voters", NOTHING,
      ""},
     {"busy", "", NULL, "another change is in progress; try again", NOTHING, ""},
+    {"unknown", "", NULL,
+     "unknown outcome: no majority has confirmed the change, but it may still take effect (see "
+     "actorctl strict status)",
+     NOTHING, ""},
     {"denied", "", "version", "not all members support that version", NOTHING, ""},
     {"denied", "", NULL, "the node must run a release after 0.2.0 (see the leader's log)", NOTHING,
      ""},
@@ -122,4 +126,16 @@ int results_print_refusal(const json_t *request, const json_t *response)
         }
     }
     return fail(STATUS_REFUSED, "%s: %s", subject, message != NULL ? message : result);
+}
+
+int results_print_warning(const json_t *response)
+{
+    const char *warning = string_of(response, "warning");
+    if (warning == NULL) {
+        return STATUS_OK;
+    }
+    if (json_is_true(json_object_get(response, "stale"))) {
+        return fail(STATUS_REFUSED, "%s", warning);
+    }
+    return fail(STATUS_OK, "warning: %s", warning);
 }

@@ -51,6 +51,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
         {"shard-failing", LEVEL_FAILED, true,
          "on the owner that `actorctl shards` names, read `journalctl -u actord-serve` or the "
          "runner's log; `actorctl disable` there moves its shards"},
+    [CAUSE_STRICT_FOREIGN] = {"strict-foreign", LEVEL_DEGRADED, true,
+                              "decide which cluster has the data to keep, and run `actorctl strict "
+                              "reset --delete` on each member of the other"},
     [CAUSE_SHARD_LAYOUT] = {"shard-layout", LEVEL_DEGRADED, false,
                             "give every host the same `shards`, in the same order"},
     [CAUSE_VOTING_MISTAKE] = {"voting-mistake", LEVEL_DEGRADED, true,
