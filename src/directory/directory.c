@@ -267,6 +267,9 @@ bool directory_update_peer(struct directory *directory, const struct actor_event
     }
     node->is_member = true;
     set_available(node, peer->here, peer->since_ms);
+    if (peer->here) {
+        node->lost_ms = 0;
+    }
     if (is_known || node->json == NULL) {
         snprintf(node->uuid, sizeof node->uuid, "%s", peer->uuid);
         snprintf(node->ip, sizeof node->ip, "%s", peer->ip != NULL ? peer->ip : "");
@@ -276,6 +279,31 @@ bool directory_update_peer(struct directory *directory, const struct actor_event
     json_decref(addresses);
     json_decref(tags);
     return rewrite_node(node);
+}
+
+void directory_note_lost(struct directory *directory, const char *name, int64_t clock_ms)
+{
+    struct directory_node *node = find(directory, name);
+    if (node != NULL && node->available) {
+        node->lost_ms = clock_ms;
+        node->earlier_since_ms = node->since_ms;
+    }
+}
+
+bool directory_restore_lost(struct directory *directory, int64_t clock_ms)
+{
+    bool has_changed = false;
+    for (size_t i = 0; i < directory->count; i++) {
+        struct directory_node *node = directory->nodes[i];
+        if (node->lost_ms == 0 || node->lost_ms < clock_ms) {
+            continue;
+        }
+        node->available = node->is_unconfirmed = true;
+        node->since_ms = node->earlier_since_ms;
+        node->lost_ms = 0;
+        has_changed |= rewrite_node(node);
+    }
+    return has_changed;
 }
 
 // Adds an entry for a node without actord, or returns NULL if the list is full. At the limit for

@@ -22,11 +22,15 @@ struct directory_node {
     char ip[46];    // "": not known
     bool available; // the node is believed to be present
     bool is_member; // the node runs actord; false: it runs the older scheduler program
-    // The node was available when a previous run saved this entry, but has not been seen since.
+    // The node was available when a previous run saved this entry, or when the link went down, but
+    // has not been seen since.
     bool is_unconfirmed;
     int64_t since_ms;
     int64_t contact_ms; // last contact with a node without actord, on a monotonic clock
-    char *json;         // the entry as JSON, for the API and the exports
+    // When the node's connection was reported as lost, on a monotonic clock; 0: it has not been
+    // since it last joined. `earlier_since_ms` is the value that `since_ms` had until then.
+    int64_t lost_ms, earlier_since_ms;
+    char *json; // the entry as JSON, for the API and the exports
 };
 
 struct directory {
@@ -52,6 +56,12 @@ bool directory_set_link(struct directory *directory, bool is_up);
 
 // Records a `peer` event. An event without addresses and tags keeps the stored values.
 bool directory_update_peer(struct directory *directory, const struct actor_event *peer);
+
+// Notes that a member's connection was lost, before the `peer` event that makes it absent.
+void directory_note_lost(struct directory *directory, const char *name, int64_t clock_ms);
+// Makes the members that were lost at `clock_ms` or later available again, as they were before,
+// until directory_expire_unconfirmed().
+bool directory_restore_lost(struct directory *directory, int64_t clock_ms);
 
 // Both functions record a node without actord that is listed in Redis, unless the UUID belongs to a
 // group member. directory_touch_legacy() also marks the node available, and stores `clock_ms` as
@@ -84,8 +94,8 @@ bool directory_restore(struct directory *directory, const struct json_t *node);
 bool directory_set_external(struct directory *directory, struct json_t *receivers,
                             struct json_t *legacy_nodes);
 
-// Marks nodes as absent that were restored from a previous run and have not been seen since. Call
-// once the transport has reported all present nodes.
+// Marks nodes as absent that were restored, as from a previous run, and have not been seen since.
+// Call once the transport has reported all present nodes.
 bool directory_expire_unconfirmed(struct directory *directory, int64_t now_ms);
 
 // Removes the nodes that have been absent for `after_ms`.

@@ -21,8 +21,8 @@ struct tracker {
     uv_timer_t timer;
     char *about; // this node's addresses and tags as JSON; NULL: not known yet
     bool is_about_new;
-    // For each group, when the nodes restored from a previous run count as absent unless they have
-    // reappeared; 0: that time has passed.
+    // For each group, when the restored nodes count as absent unless they have reappeared; 0: that
+    // time has passed, INT64_MAX: the link is down.
     int64_t confirm_by_ms[GROUPS_MAX];
     bool has_left[GROUPS_MAX];
 };
@@ -99,17 +99,31 @@ static void on_announced(void *self, const char *about)
     schedule_update(tracker);
 }
 
-static void on_link(struct tracker *tracker, struct agent_group *group, bool is_up)
+static void on_link_up(struct tracker *tracker, struct agent_group *group)
 {
     struct actor_times times;
     int64_t *until_ms = &tracker->confirm_by_ms[group->number];
     actor_config_times(group->settings->config, &times);
-    if (is_up && *until_ms != 0) {
+    if (*until_ms != 0) {
         *until_ms =
             clock_boottime_ns() / NS_PER_MS + PRESENCE_TIMEOUT_MS + times.settle_ns / NS_PER_MS;
         schedule_update(tracker);
     }
-    notify_if_changed(group, directory_set_link(group->directory, is_up));
+    notify_if_changed(group, directory_set_link(group->directory, true));
+}
+
+// A broker that stops publishes the wills of its clients just before it closes this connection.
+// Members that were lost within the last gap have therefore probably not failed.
+static void on_link_down(struct tracker *tracker, struct agent_group *group)
+{
+    struct actor_times times;
+    actor_config_times(group->settings->config, &times);
+    bool has_restored =
+        directory_restore_lost(group->directory, (clock_boottime_ns() - times.gap_ns) / NS_PER_MS);
+
+    // No node can reappear before the link is up again.
+    tracker->confirm_by_ms[group->number] = INT64_MAX;
+    notify_if_changed(group, directory_set_link(group->directory, false) || has_restored);
 }
 
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
@@ -125,8 +139,12 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
         if (!event->here) {
             schedule_update(tracker);
         }
-    } else if (event->type == ACTOR_EVENT_LINK_UP || event->type == ACTOR_EVENT_LINK_DOWN) {
-        on_link(tracker, group, event->type == ACTOR_EVENT_LINK_UP);
+    } else if (event->type == ACTOR_EVENT_LEAVE && strcmp(event->reason, "lost") == 0) {
+        directory_note_lost(group->directory, event->member, clock_boottime_ns() / NS_PER_MS);
+    } else if (event->type == ACTOR_EVENT_LINK_UP) {
+        on_link_up(tracker, group);
+    } else if (event->type == ACTOR_EVENT_LINK_DOWN) {
+        on_link_down(tracker, group);
     }
 }
 

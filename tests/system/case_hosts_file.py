@@ -5,7 +5,7 @@ import os
 import subprocess
 
 from cases import case
-from clock import Skip, check
+from clock import Skip, check, now, wait_until
 from ctl import ctl, start_agent
 from world import World
 
@@ -67,6 +67,33 @@ def hosts_file_before_hooks(world: World) -> None:
         other.terminate()
         world.wait("hook on leave", 10, lambda n=number: seen.read_text().count("\n") == 2 * n + 2)
     check(seen.read_text() == "join 1\nleave 0\n" * 3, seen.read_text())
+
+
+@case(seconds=40, long_lease=True)
+def hosts_file_outlasts_broker(world: World) -> None:
+    """The wills of a stopping broker remove no name. A host that dies meanwhile is removed after the reconnection."""
+    world.start_broker()
+    lines = {name: f"192.0.2.{number} {name}" for number, name in enumerate("abcd", 1)}
+    nodes = {name: world.node(name, "--address", line.split()[0], "--hosts-file", str(world.dir / name))
+             for name, line in lines.items()}
+
+    def all_list(names: str) -> bool:
+        files = [world.dir / name for name in names]
+        return all(file.exists() and sorted(file.read_text().splitlines()) ==
+                   sorted(block(*(lines[name] for name in names)).splitlines()) for file in files)
+
+    world.wait("all names", 10, lambda: all_list("abcd"))
+    for names in ("abcd", "abc"):
+        stopped = world.broker.terminate()
+        world.broker.wait(5)
+        for name in names:
+            world.await_event("link-down", 5, after=stopped, node=nodes[name])
+        check(world.events("leave", stopped), "the broker has published no will")
+        wait_until(now() + 10)
+        check(all_list(names), [(world.dir / name).read_text() for name in names])
+        nodes[names[-1]].kill()
+        world.broker.start()
+        world.wait("the living names", 30, lambda names=names: all_list(names[:-1]))
 
 
 @case(seconds=3, long_lease=True)

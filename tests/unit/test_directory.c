@@ -428,3 +428,27 @@ TEST(a_hosts_file_keeps_foreign_lines, .loops = sizeof hosts_files / sizeof *hos
     free(once);
     free(twice);
 }
+
+TEST(only_recently_lost_members_are_restored)
+{
+    static const char *const names[] = {"early", "late", "stopped"};
+    for (int i = 0; i < 3; i++) {
+        tell(names[i], true, "10.0.0.1");
+    }
+    int64_t since_ms = directory_find(directory, "late")->since_ms;
+    directory_note_lost(directory, "early", 999);
+    directory_note_lost(directory, "late", 1000);
+    for (int i = 0; i < 3; i++) {
+        tell(names[i], false, NULL);
+    }
+
+    ck_assert(directory_restore_lost(directory, 1000));
+    for (int i = 0; i < 3; i++) {
+        ck_assert_int_eq(directory_find(directory, names[i])->available, i == 1);
+    }
+    ck_assert_int_eq(directory_find(directory, "late")->since_ms, since_ms);
+
+    ck_assert(directory_expire_unconfirmed(directory, clock_ms));
+    ck_assert(!directory_restore_lost(directory, 1000));
+    ck_assert(!directory_find(directory, "late")->available);
+}
