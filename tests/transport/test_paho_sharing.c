@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Tests how the MQTT transport uses Paho: the options of its socket, a missed wake-up of Paho's
-// sender thread, and a program that has a Paho client of its own.
+// sender thread, a program that has a Paho client of its own, and the loopback tunnel.
 #include "harness/test.h"
 #include "host.h"
 #include "mosquitto.h"
 #include "process.h"
+#include "transports/mqtt/net/tunnel.h"
 #include "transports/transports.h"
 
 #include <MQTTAsync.h>
@@ -15,6 +16,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static struct mosquitto broker;
@@ -253,6 +255,47 @@ TEST(a_request_is_sent_though_the_sender_missed_its_signal)
     trap = TRAP_OFF;
     RUN_UNTIL(a.proved_ns >= sent_ns, SOON_MS);
     host_stop(&a);
+}
+
+// --- The loopback tunnel -------------------------------------------------------------------------
+
+// Connects, and returns how many bytes the tunnel sends first: 0 if it closes, or -1 on an error.
+static ssize_t visit(const struct mqtt_address *address)
+{
+    char response[64];
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    if (fd < 0) {
+        return -1;
+    }
+
+    ssize_t len = -1;
+    if (connect(fd, (const struct sockaddr *)&address->socket, address->len) == 0) {
+        len = recv(fd, response, sizeof response, 0);
+    }
+    close(fd);
+    return len;
+}
+
+TEST(tunnel_serves_only_its_own_process)
+{
+    int ends[2], status;
+    ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+    struct mqtt_tunnel *tunnel = mqtt_tunnel_open(ends[0]);
+    ck_assert_ptr_nonnull(tunnel);
+    const struct mqtt_address *address = mqtt_tunnel_address(tunnel);
+
+    pid_t stranger = fork();
+    if (stranger == 0) {
+        ssize_t first = visit(address), second = visit(address);
+        _exit(first == 0 && second == 0 ? 0 : 1);
+    }
+    ck_assert_int_eq(waitpid(stranger, &status, 0), stranger);
+    ck_assert_int_eq(status, 0);
+
+    ck_assert_int_gt(visit(address), 0);
+    ck_assert_int_eq(visit(address), -1);
+    mqtt_tunnel_close(tunnel);
+    close(ends[1]);
 }
 
 int main(void)

@@ -2,6 +2,7 @@
 #include "broker_socket.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
@@ -107,6 +108,42 @@ void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address
         }
     }
     closedir(descriptors);
+}
+
+static bool read_local_address(int fd, struct mqtt_address *address)
+{
+    *address = (struct mqtt_address){.len = sizeof address->socket};
+    return getsockname(fd, (struct sockaddr *)&address->socket, &address->len) == 0;
+}
+
+// Compares whole addresses, because another user could bind the same port on 127.0.0.2.
+static bool are_ends_of_one_connection(int one, int other)
+{
+    struct mqtt_address of_one, of_other;
+    if (!read_local_address(one, &of_one) || !read_local_address(other, &of_other)) {
+        return false;
+    }
+    return is_connected_to(one, &of_other, 1) && is_connected_to(other, &of_one, 1);
+}
+
+enum mqtt_peer mqtt_socket_identify_peer(int fd)
+{
+    DIR *descriptors = opendir("/proc/self/fd");
+    if (descriptors == NULL) {
+        // A lack of descriptors or memory must not let a stranger in.
+        return errno == ENOENT || errno == EACCES ? MQTT_PEER_UNKNOWN : MQTT_PEER_OTHER;
+    }
+
+    enum mqtt_peer peer = MQTT_PEER_OTHER;
+    unsigned port;
+    int other;
+    while (peer == MQTT_PEER_OTHER && (other = next_socket(descriptors, &port)) >= 0) {
+        if (are_ends_of_one_connection(fd, other)) {
+            peer = MQTT_PEER_OWN;
+        }
+    }
+    closedir(descriptors);
+    return peer;
 }
 
 static void set_abort(int fd, bool aborts)

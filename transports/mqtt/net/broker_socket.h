@@ -29,6 +29,12 @@ void mqtt_socket_prepare(struct mqtt_socket *socket);
 void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address *peers,
                            size_t count);
 
+enum mqtt_peer { MQTT_PEER_OWN, MQTT_PEER_OTHER, MQTT_PEER_UNKNOWN };
+
+// Returns whether this process has the other end of `fd`, an accepted TCP connection. The result is
+// MQTT_PEER_UNKNOWN only without access to /proc.
+enum mqtt_peer mqtt_socket_identify_peer(int fd);
+
 // Makes the kernel discard undelivered data when `fd`, the connection to the broker, is closed or
 // the process dies. It would otherwise deliver that data after an outage, and a restarted node
 // would conclude that its name is taken (rule J5). Ignores -1.

@@ -16,6 +16,7 @@ enum {
     BUFFER_BYTES = 16384,
     READS_AT_ONCE = 16, // so that a flood in one direction cannot starve the other
     REQUEST_BYTES_MAX = 1024,
+    BACKLOG = 64, // so that other users' connections leave room for Paho's
 };
 
 // One direction of the tunnel. The bytes from `sent` to `len` are still to be written.
@@ -56,17 +57,39 @@ static bool skip_request(const struct mqtt_tunnel *tunnel)
     return line_ends == 2;
 }
 
+// Accepts Paho's connection, and closes those of other processes. The port stays bound until Paho
+// is known to have connected, because another user could otherwise listen there and read the login.
+static bool accept_own_process(struct mqtt_tunnel *tunnel)
+{
+    while (wait_readable(tunnel, tunnel->listener)) {
+        int fd = accept4(tunnel->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        if (fd < 0 && (errno == EAGAIN || errno == ECONNABORTED)) {
+            continue;
+        }
+        if (fd < 0) {
+            return false;
+        }
+
+        enum mqtt_peer peer = mqtt_socket_identify_peer(fd);
+        if (peer == MQTT_PEER_OTHER) {
+            close(fd);
+            continue;
+        }
+        if (peer == MQTT_PEER_OWN) {
+            shutdown(tunnel->listener, SHUT_RDWR);
+        }
+        tunnel->client = fd;
+        return true;
+    }
+    return false;
+}
+
 // Responds before the request arrives, because Paho sleeps for 250 ms under its shared lock if the
 // response is not ready when it has sent the request.
 static bool accept_client(struct mqtt_tunnel *tunnel)
 {
     static const char response[] = "HTTP/1.1 200 OK\r\n\r\n";
-    if (!wait_readable(tunnel, tunnel->listener)) {
-        return false;
-    }
-    tunnel->client = accept4(tunnel->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    shutdown(tunnel->listener, SHUT_RDWR);
-    return tunnel->client >= 0 &&
+    return accept_own_process(tunnel) &&
            send(tunnel->client, response, strlen(response), MSG_NOSIGNAL) > 0 &&
            skip_request(tunnel);
 }
@@ -143,7 +166,7 @@ static bool listen_on_loopback(struct mqtt_tunnel *tunnel)
 {
     struct endpoint at;
     endpoint_from_ip(&at, "127.0.0.1", 0);
-    tunnel->listener = endpoint_listen(&at, 1);
+    tunnel->listener = endpoint_listen(&at, BACKLOG);
     if (tunnel->listener < 0) {
         return false;
     }

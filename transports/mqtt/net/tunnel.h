@@ -10,8 +10,8 @@
 
 struct mqtt_tunnel;
 
-// Starts a thread that accepts one client and relays between it and `broker_fd`, a connected
-// non-blocking socket. Takes ownership of `broker_fd`. Returns NULL on failure.
+// Starts a thread that accepts one client of this process and relays between it and `broker_fd`, a
+// connected non-blocking socket. Takes ownership of `broker_fd`. Returns NULL on failure.
 struct mqtt_tunnel *mqtt_tunnel_open(int broker_fd);
 
 // Returns the listening address, which is valid until mqtt_tunnel_close().
