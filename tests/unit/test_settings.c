@@ -336,3 +336,26 @@ TEST(too_many_tags_are_refused)
     ck_assert_str_eq(diagnostics.lines[0], "--tag 16=x: a node has at most 16 tags");
     settings_free(&settings);
 }
+
+// Inserting each name at its place would take minutes, and so exceed the test's time limit.
+TEST(many_expected_names_are_sorted_without_repeats)
+{
+    enum { NAMES = 600000 };
+    static char names[NAMES][12];
+    struct settings settings;
+    ck_assert(read_line(&settings, ""));
+    struct group_settings *group = &settings.groups[0];
+    int refused = 0;
+    for (int i = 0; i < NAMES; i++) {
+        snprintf(names[i], sizeof names[i], "n%06d", (NAMES - 1 - i) / 2);
+        refused +=
+            option_add_expected(&(struct option_value){.group = group, .text = names[i]}) != NULL;
+    }
+
+    ck_assert_int_eq(refused, 0);
+    ck_assert_ptr_null(register_settings_complete(&settings, NULL, NULL, group));
+    ck_assert_uint_eq(group->expected_count, NAMES / 2);
+    ck_assert(settings_expects(group, "n000000") && settings_expects(group, "n299999"));
+    ck_assert(!settings_expects(group, "n300000"));
+    settings_free(&settings);
+}

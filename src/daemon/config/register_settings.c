@@ -56,20 +56,36 @@ const char *option_add_expected(const struct option_value *value)
     if (!is_name) {
         return "a name has 1 to 64 bytes of UTF-8, without /, +, # or control characters";
     }
-    if (settings_expects(group, value->text)) {
-        return NULL;
+
+    // The capacity is the next power of two, so the list is full whenever its length is one.
+    size_t count = group->expected_count;
+    if ((count & (count - 1)) == 0) {
+        const char **names =
+            reallocarray(group->expected, count > 0 ? 2 * count : 1, sizeof *names);
+        if (names == NULL) {
+            return "out of memory";
+        }
+        group->expected = names;
     }
-    const char **names = reallocarray(group->expected, group->expected_count + 1, sizeof *names);
-    if (names == NULL) {
-        return "out of memory";
-    }
-    uint32_t at = group->expected_count++;
-    for (; at > 0 && strcmp(names[at - 1], value->text) > 0; at--) {
-        names[at] = names[at - 1];
-    }
-    names[at] = value->text;
-    group->expected = names;
+    group->expected[group->expected_count++] = value->text;
     return NULL;
+}
+
+// Sorts the names once all are read, and drops the repeated ones.
+static void sort_expected(struct group_settings *group)
+{
+    if (group->expected_count == 0) {
+        return;
+    }
+    qsort(group->expected, group->expected_count, sizeof *group->expected, compare_names);
+
+    uint32_t kept = 1;
+    for (uint32_t i = 1; i < group->expected_count; i++) {
+        if (strcmp(group->expected[i], group->expected[kept - 1]) != 0) {
+            group->expected[kept++] = group->expected[i];
+        }
+    }
+    group->expected_count = kept;
 }
 
 // --- Combinations --------------------------------------------------------------------------------
@@ -100,6 +116,7 @@ const char *register_settings_complete(const struct settings *settings, const ch
 {
     const struct actor_transport_info *info = actor_transport_describe(url);
     bool is_mqtt = info != NULL && info->ops->publish != NULL;
+    sort_expected(group);
     group->has_stations |= group->watches.count > 0;
     group->has_summary |= settings->homeassistant_names;
     group->has_states |= group->has_stations || group->has_summary;

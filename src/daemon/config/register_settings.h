@@ -21,8 +21,8 @@ const char *option_add_expected(const struct option_value *value);
 
 bool settings_expects(const struct group_settings *group, const char *name);
 
-// Sets what `watch` and `stations` imply. Returns NULL, or why the group cannot have them. `url`
-// and `prefix` are those of the transport, or NULL for the defaults.
+// Sorts the expected names, and sets what `watch` and `stations` imply. Returns NULL, or why the
+// group cannot have them. `url` and `prefix` are those of the transport, or NULL for the defaults.
 const char *register_settings_complete(const struct settings *settings, const char *url,
                                        const char *prefix, struct group_settings *group);
 
