@@ -8,7 +8,7 @@ from api import Reader
 from cases import case
 from clock import ALLOWANCE, check, check_duration, now, wait_until
 from ctl import Runner, start_agent
-from http_servers import Server
+from http_servers import Handler, Server
 from processes import Node
 from world import STEADY, TURN, Timing, World
 
@@ -86,6 +86,20 @@ def health_over_http(world: World) -> None:
         asked = len([one for one in service.told if at < one[0] < end.mono])
         world.check_unless_stalled(asked >= 2 and end["reason"] == "disabled", f"asked {asked} times; {end.data}",
                                    tag.mono)
+
+
+@case(seconds=6, timing=STEADY)
+def health_connects_each_time(world: World) -> None:
+    """A server that keeps its connections, but accepts no new one, fails the check."""
+    service = Server(world.changed)
+    service.RequestHandlerClass = type("Keeping", (Handler,), {"protocol_version": "HTTP/1.1"})
+    world.stack.callback(service.close)
+    node = world.node("a", "--health", json.dumps({"http": service.url, "interval": OFTEN}))
+    world.await_event("steady", world.timing.rescue_max, node=node)
+    closed = now()
+    service.close()
+    end = world.await_event("unsteady", 2, after=closed, node=node)
+    check(end["reason"] == "disabled", end.data)
 
 
 @case(seconds=16, timing=STEADY)

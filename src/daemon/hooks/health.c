@@ -199,7 +199,12 @@ static bool add_checker(struct health *health, struct agent_group *group,
         }
         checker->target = http_target_new(health->client, action->url,
                                           action->timeout_ns / NS_PER_MS, on_response, checker);
-        return checker->target != NULL;
+        if (checker->target == NULL) {
+            return false;
+        }
+        // A server that accepts no more clients may still respond on a kept connection.
+        http_target_forbid_reuse(checker->target);
+        return true;
     }
     checker->environment = make_environment(group);
     return checker->environment != NULL;

@@ -12,6 +12,11 @@
 
 enum { RESPONSE_MAX_BYTES = 65536, RESPONSE_KEPT_BYTES = 1024 };
 
+// The library at run time may be newer than its headers were. An older one refuses the option.
+#if LIBCURL_VERSION_NUM < 0x081400
+#define CURLMOPT_QUICK_EXIT ((CURLMoption)(CURLOPTTYPE_LONG + 21))
+#endif
+
 static const char json_type[] = "Content-Type: application/json";
 
 struct http_client {
@@ -165,6 +170,8 @@ struct http_client *http_client_open(uv_loop_t *loop)
     curl_multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client);
     curl_multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, on_timer_request);
     curl_multi_setopt(client->multi, CURLMOPT_TIMERDATA, client);
+    // Since libcurl 8.20, curl_multi_cleanup() would otherwise wait for all name lookups.
+    curl_multi_setopt(client->multi, CURLMOPT_QUICK_EXIT, 1L);
     return client;
 }
 
@@ -218,6 +225,11 @@ struct http_target *http_target_new(struct http_client *client, const char *url,
     curl_easy_setopt(target->easy, CURLOPT_USERAGENT, agent);
     set_options(target, url, timeout_ms);
     return target;
+}
+
+void http_target_forbid_reuse(struct http_target *target)
+{
+    curl_easy_setopt(target->easy, CURLOPT_FORBID_REUSE, 1L);
 }
 
 void http_target_free(struct http_target *target)

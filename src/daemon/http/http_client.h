@@ -33,6 +33,10 @@ void http_client_close(struct http_client *client);
 struct http_target *http_target_new(struct http_client *client, const char *url, int64_t timeout_ms,
                                     http_response_fn *on_response, void *context);
 
+// Makes each request close its connection, so that the next one has to connect as a new client
+// does.
+void http_target_forbid_reuse(struct http_target *target);
+
 // Aborts a request in flight. Accepts NULL.
 void http_target_free(struct http_target *target);
 

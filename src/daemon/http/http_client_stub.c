@@ -26,6 +26,11 @@ struct http_target *http_target_new(struct http_client *client, const char *url,
     return NULL;
 }
 
+void http_target_forbid_reuse(struct http_target *target)
+{
+    (void)target;
+}
+
 void http_target_free(struct http_target *target)
 {
     (void)target;
