@@ -237,20 +237,41 @@ static int start(struct child *child, const struct child_options *options)
     return child->pid > 0 ? 0 : -error;
 }
 
-int child_start(struct child **result, uv_loop_t *loop, const struct child_options *options,
-                child_ended_fn *ended, void *context)
+static struct child *new_child(uv_loop_t *loop, pid_t pid, child_ended_fn *ended, void *context)
 {
     struct child *child = malloc(sizeof *child);
     if (child == NULL) {
-        return -ENOMEM;
+        return NULL;
     }
-    *child = (struct child){.open_handles = 2, .grace_ms = options->grace_ms, .pid = -1};
+    *child = (struct child){.open_handles = 2, .pid = pid, .error_fd = -1};
     LIST_INSERT_HEAD(&children, child, entry);
     child->ended = ended;
     child->context = context;
     uv_signal_init(loop, &child->signal);
     uv_timer_init(loop, &child->timer);
     child->signal.data = child->timer.data = child;
+    return child;
+}
+
+bool child_adopt(struct child **result, uv_loop_t *loop, pid_t pid, child_ended_fn *ended,
+                 void *context)
+{
+    *result = new_child(loop, pid, ended, context);
+    if (*result == NULL || uv_signal_start(&(*result)->signal, on_signal, SIGCHLD) != 0) {
+        return false;
+    }
+    raise(SIGCHLD); // the child may have ended already
+    return true;
+}
+
+int child_start(struct child **result, uv_loop_t *loop, const struct child_options *options,
+                child_ended_fn *ended, void *context)
+{
+    struct child *child = new_child(loop, -1, ended, context);
+    if (child == NULL) {
+        return -ENOMEM;
+    }
+    child->grace_ms = options->grace_ms;
     int error = uv_signal_start(&child->signal, on_signal, SIGCHLD);
     error = error == 0 ? start(child, options) : error;
     if (error != 0) {

@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 struct uv_loop_s;
 struct child;
@@ -41,6 +42,11 @@ typedef void child_ended_fn(void *context, const struct child_result *result);
 // in that case.
 int child_start(struct child **child, struct uv_loop_s *loop, const struct child_options *options,
                 child_ended_fn *ended, void *context);
+
+// Watches a child process that the caller has started, and that has no timeout. Returns false if
+// out of memory.
+bool child_adopt(struct child **child, struct uv_loop_s *loop, pid_t pid, child_ended_fn *ended,
+                 void *context);
 
 // Shortens the remaining time to at most `timeout_ms`, and replaces the grace period.
 void child_limit(struct child *child, int64_t timeout_ms, int64_t grace_ms);

@@ -525,18 +525,12 @@ static void watch(struct server *server, uv_loop_t *loop)
     uv_poll_start(&server->poll, UV_READABLE, on_readable);
 }
 
-int server_open(struct server **result, uv_loop_t *loop, const char *endpoint,
-                const struct site *site, char *message, size_t message_size)
+int server_adopt(struct server **result, uv_loop_t *loop, int fd, const struct site *site,
+                 char *message, size_t message_size)
 {
-    int fd = http_endpoint_listen(endpoint, message, message_size);
-    if (fd < 0) {
-        return fd;
-    }
     struct server *server = calloc(1, sizeof *server);
     if (server != NULL) {
         server->site = site;
-        snprintf(server->endpoint, sizeof server->endpoint, "%s",
-                 http_endpoint_is_path(endpoint) ? endpoint : "");
         server->daemon = start_daemon(server, fd);
     }
     if (server == NULL || server->daemon == NULL) {
@@ -548,6 +542,20 @@ int server_open(struct server **result, uv_loop_t *loop, const char *endpoint,
     watch(server, loop);
     *result = server;
     return 0;
+}
+
+int server_open(struct server **result, uv_loop_t *loop, const char *endpoint,
+                const struct site *site, char *message, size_t message_size)
+{
+    int fd = http_endpoint_listen(endpoint, message, message_size);
+    if (fd < 0) {
+        return fd;
+    }
+    int error = server_adopt(result, loop, fd, site, message, message_size);
+    if (error == 0 && http_endpoint_is_path(endpoint)) {
+        snprintf((*result)->endpoint, sizeof(*result)->endpoint, "%s", endpoint);
+    }
+    return error;
 }
 
 static void on_handle_closed(uv_handle_t *handle)

@@ -72,6 +72,10 @@ __attribute__((format(printf, 3, 4))) void response_error(struct response *respo
 int server_open(struct server **server, struct uv_loop_s *loop, const char *endpoint,
                 const struct site *site, char *message, size_t message_size);
 
+// The same for a socket that listens already, which the server then owns. It removes no file.
+int server_adopt(struct server **server, struct uv_loop_s *loop, int fd, const struct site *site,
+                 char *message, size_t message_size);
+
 // Closes all connections. The server is freed in the next loop iteration. Accepts NULL.
 void server_close(struct server *server);
 
