@@ -3,6 +3,7 @@
 // Also kills the command at its deadline, in case the supervisor fails to.
 #include "runner.h"
 
+#include "base/os/signals.h"
 #include "base/os/timer.h"
 #include "cgroup.h"
 #include "ctl/client/find_socket.h"
@@ -503,7 +504,9 @@ static int watch_signals(void)
     sigemptyset(&ends);
     sigaddset(&ends, SIGTERM);
     sigaddset(&ends, SIGINT);
-    sigaddset(&ends, SIGHUP);
+    if (!signal_is_ignored(SIGHUP)) {
+        sigaddset(&ends, SIGHUP);
+    }
     sigaddset(&ends, SIGQUIT);
     blocked = ends;
     sigaddset(&blocked, SIGPIPE);

@@ -2,6 +2,7 @@
 #include "shard_runner.h"
 
 #include "base/os/path.h"
+#include "base/os/signals.h"
 #include "base/os/timer.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/client/subscribe.h"
@@ -485,6 +486,9 @@ static bool open_descriptors(struct shard_runner *runner)
     sigemptyset(&watched);
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
         sigaddset(&watched, numbers[i]);
+    }
+    if (signal_is_ignored(SIGHUP)) {
+        sigdelset(&watched, SIGHUP);
     }
     runner->signals = signalfd(-1, &watched, SFD_CLOEXEC | SFD_NONBLOCK);
     sigaddset(&watched, SIGPIPE);
