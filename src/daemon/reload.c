@@ -119,12 +119,29 @@ static void read_keys(struct reload *reload)
     }
 }
 
+// The runner of a job is a child of this process, and follows one group.
+static void protect_job(const struct settings *current, const struct settings *next,
+                        struct reload_report *report)
+{
+    if (current->command == NULL) {
+        return;
+    }
+    bool has_group = settings_group(next, current->groups[0].name) != NULL;
+    const char *cause = has_group ? report->restart_cause : "group";
+    if (cause != NULL) {
+        diagnostics_add(&report->errors, cause,
+                        "this cannot change while actord has a command; stop actord, and start it "
+                        "again");
+    }
+}
+
 // The part of the validation that has no effects.
 static void check_settings(const struct settings *current, struct settings *next,
                            struct reload_report *report)
 {
     struct diagnostics *errors = &report->errors;
     report->restart_cause = find_restart_cause(current, next);
+    protect_job(current, next, report);
     check_new_files(current, next, errors);
     CALL_REVIEWS(check, next, current, errors);
     check_joins(current, next, report->restart_cause != NULL, errors);

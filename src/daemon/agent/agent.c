@@ -40,7 +40,7 @@ struct agent_group *agent_find_group(struct agent *agent, const char *group_name
 
 bool agent_group_is_enabled(const struct agent_group *group)
 {
-    return (group->disable_reasons & ~(unsigned)DISABLED_BY_ORDER) == 0;
+    return (group->disable_reasons & ~(unsigned)(DISABLED_BY_ORDER | DISABLED_BY_FIRST_WAIT)) == 0;
 }
 
 int agent_group_away(struct agent_group *group, int64_t away_ns)

@@ -40,7 +40,7 @@ bool agent_group_is_paused(const struct agent_group *group);
 
 // Whether the library's node must be disabled. Outside strict groups these reasons only make it
 // unhealthy, so it stays a member.
-enum { UNFIT_REASONS = DISABLED_BY_HEALTH | DISABLED_BY_ORDER };
+enum { UNFIT_REASONS = DISABLED_BY_HEALTH | DISABLED_BY_ORDER | DISABLED_BY_FIRST_WAIT };
 bool agent_group_only_listens(const struct agent_group *group);
 
 // Returns whether the operator has enabled this node, disabled it, or taken it out of the group.

@@ -19,7 +19,8 @@ enum disable_reason {
     DISABLED_BY_OPERATOR = 1,
     DISABLED_BY_HEALTH = 2,
     DISABLED_BY_DEPARTURE = 4,
-    DISABLED_BY_ORDER = 8, // the node cannot lead, but still counts as enabled
+    DISABLED_BY_ORDER = 8,       // the node cannot lead, but still counts as enabled
+    DISABLED_BY_FIRST_WAIT = 16, // likewise, while an unheard leader may have a lease
 };
 
 // A group of this agent.
@@ -68,6 +69,8 @@ struct agent {
     void *owner; // the daemon
     char **argv; // with its passwords
     void (*end)(struct agent *agent, enum status status);
+    // Begins a shutdown, unless one has begun, and keeps the exit status.
+    void (*leave)(struct agent *agent);
     // With `drained`, leaves the group and gives up this node's member index; otherwise rejoins the
     // group. Returns false if the rejoin fails.
     bool (*set_drained)(struct agent_group *group, bool drained);
@@ -98,8 +101,9 @@ struct agent {
     struct verdict_layer *verdict_layer; // NULL: this build has no service failover
     struct incidents *incidents;
     struct shard_holder *shard_holder;
-    int closing_members; // Raft members that are still closing, and still lock their stores
-    bool joins_later;    // a reload is waiting until `closing_members` is 0
+    int closing_members;       // Raft members that are still closing, and still lock their stores
+    bool joins_later;          // a reload is waiting until `closing_members` is 0
+    bool has_finished_command; // a runner has reported that its command ended with status 0
     struct actor_link *link;
     char *about;                           // this node's last announcement; NULL: none
     struct events_link *events_link;       // the connection for --events-to; NULL: none
@@ -259,7 +263,9 @@ extern const struct module strict_api_module;      // the strict groups' part of
 extern const struct module peers_route_module;     // the directory's part of the API
 extern const struct module epoch_file_module;      // stores the highest fencing token on disk
 extern const struct module change_log_module;      // changes of leader and members, in the log
-extern const struct module reaper_module;          // reaping of child processes
-extern const struct module bloc_module;            // serves shard indexes to clients (--bloc)
+extern const struct module job_module;             // follows the runner of the command after `--`
+extern const struct module first_wait_module; // keeps a job from starting beside a silent leader
+extern const struct module reaper_module;     // reaping of child processes
+extern const struct module bloc_module;       // serves shard indexes to clients (--bloc)
 
 #endif

@@ -22,6 +22,7 @@
 #include "daemon/config/raw_values.h"
 #include "daemon/http/http_endpoint.h"
 #include "daemon/http/stream.h"
+#include "daemon/job/job.h"
 #include "daemon/register/register_query.h"
 #include "listener_check.h"
 
@@ -650,7 +651,7 @@ static const struct listener *find_listener(const struct api *api, const char *e
     return NULL;
 }
 
-static int listen_at(struct api *api, const char *endpoint, char *cause, size_t cause_size)
+static struct listener *prepare_listener(struct api *api, const char *endpoint)
 {
     struct listener *listener = api->listeners;
     while (listener->server != NULL) {
@@ -668,13 +669,23 @@ static int listen_at(struct api *api, const char *endpoint, char *cause, size_t 
     FOR_EXTENSIONS (entry, api->agent, clients_max) {
         listener->site.connections_max += entry->module->api->clients_max();
     }
+    return listener;
+}
+
+static int listen_at(struct api *api, const char *endpoint, char *cause, size_t cause_size)
+{
+    struct listener *listener = prepare_listener(api, endpoint);
     return server_open(&listener->server, actor_link_loop(api->agent->link), endpoint,
                        &listener->site, cause, cause_size);
 }
 
 // Runners depend on the default socket, so only a path or "none" replaces it, and a port does not.
+// Nothing replaces that of a job.
 static bool wants_default(const struct settings *settings)
 {
+    if (settings->command != NULL) {
+        return true;
+    }
     bool wants = true;
     for (int i = 0; i < settings->listen_count; i++) {
         const char *endpoint = settings->listen[i];
@@ -706,6 +717,21 @@ static void listen_at_default(struct api *api)
     }
 }
 
+static enum status listen_for_job(struct api *api)
+{
+    char cause[256];
+    const char *path = NULL;
+    int fd = job_take_socket(&path);
+    struct listener *listener = prepare_listener(api, path);
+    if (server_adopt(&listener->server, actor_link_loop(api->agent->link), fd, &listener->site,
+                     cause, sizeof cause) != 0) {
+        log_printf(ACTOR_LOG_ERROR, "%s: %s", path, cause);
+        return STATUS_ERROR;
+    }
+    api->default_listener = listener;
+    return STATUS_OK;
+}
+
 static enum status open_listeners(struct api *api)
 {
     const struct settings *settings = api->agent->settings;
@@ -718,6 +744,9 @@ static enum status open_listeners(struct api *api)
             log_printf(ACTOR_LOG_ERROR, "--listen %s: %s", endpoint, cause);
             return error == -EINVAL ? STATUS_USAGE : STATUS_ERROR;
         }
+    }
+    if (settings->command != NULL) {
+        return listen_for_job(api);
     }
     if (wants_default(settings)) {
         listen_at_default(api);

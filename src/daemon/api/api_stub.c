@@ -7,11 +7,12 @@
 static enum status open_api(struct agent *agent, void **self)
 {
     *self = agent; // `self` must not be NULL, or prepare() would not be called
-    if (agent->settings->listen_count == 0) {
+    if (agent->settings->listen_count == 0 && agent->settings->command == NULL) {
         return STATUS_OK;
     }
     log_printf(ACTOR_LOG_ERROR,
-               "--listen: this build has no HTTP support (configured --without-microhttpd)");
+               "%s: this build has no HTTP support (configured --without-microhttpd)",
+               agent->settings->command != NULL ? "the command" : "--listen");
     return STATUS_USAGE;
 }
 

@@ -9,6 +9,10 @@ void listener_check(const struct settings *settings, struct diagnostics *errors)
         diagnostics_add(errors, "listen, sync-listen, bloc",
                         "this build has no HTTP support (configured --without-microhttpd)");
     }
+    if (settings->command != NULL) {
+        diagnostics_add(errors, "the command",
+                        "this build has no HTTP support (configured --without-microhttpd)");
+    }
 }
 
 bool listener_is_any_moved(const struct settings *old, const struct settings *next)

@@ -10,6 +10,7 @@
 #include "check_strict.h"
 #include "check_voting.h"
 #include "daemon/base/log.h"
+#include "daemon/config/job_settings.h"
 #include "daemon/config/raw_values.h"
 #include "mistakes.h"
 #include "preflight.h"
@@ -174,7 +175,11 @@ static void print_values(const struct raw_values *raw_values, const char *group)
             } else {
                 fputs(printable_text(raw->text).text, stdout);
             }
-            puts(raw->rank == FROM_PROFILE ? " (from the profile)" : "");
+            if (strcmp(raw->where, JOB_DEFAULT) == 0) {
+                puts(" (" JOB_DEFAULT ")");
+            } else {
+                puts(raw->rank == FROM_PROFILE ? " (from the profile)" : "");
+            }
         }
     }
 }

@@ -38,7 +38,7 @@ void check_access(const struct settings *settings, int argc, char **argv)
 {
     const char *given = raw_values_text(settings->raw_values, "config");
     const struct passwd *user = geteuid() == 0 ? getpwnam(UNIT_USER) : NULL;
-    if (user == NULL) {
+    if (user == NULL || settings->command != NULL) {
         return;
     }
     char *file = realpath(given != NULL ? given : SETTINGS_FILE, NULL);

@@ -94,7 +94,7 @@ void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
     // option.
     if (optind < argc && diagnostics->count == 0) {
         diagnostics_add(diagnostics, printable_text(argv[optind]).text,
-                        "only options are allowed (see --help)");
+                        "only options are allowed; a command goes after -- (see --help)");
     }
 }
 
@@ -112,9 +112,10 @@ void command_line_hide_passwords(int argc, char **argv)
 
 // --- Help ----------------------------------------------------------------------------------------
 
-#define SYNOPSIS                  \
-    "Usage: actord [OPTION]...\n" \
-    "Sends beacons, elects a leader, and reports which hosts and devices are there.\n"
+#define SYNOPSIS                                \
+    "Usage: actord [OPTION]... -- COMMAND...\n" \
+    "       actord [OPTION]...\n"               \
+    "Runs a command on one host at a time. Reports which hosts and devices are there.\n"
 
 // Prints `text` from column INDENT, wrapped at WIDTH.
 static void print_wrapped(const char *text)
@@ -153,7 +154,7 @@ static void print_setting(const struct option_def *setting)
 static const struct {
     const char *title, *names;
 } headings[] = {
-    {"Common options", "transport group name profile config check"},
+    {"Common options", "transport group name profile grace config check"},
     {"Membership and stations",
      "stations watch expected ask-after leave-after states summary stations-max forget "
      "away report-every tag address uuid"},
@@ -205,7 +206,8 @@ void command_line_print_help(void)
         }
     }
     printf("\nExit status: 0 after SIGTERM or SIGINT, 1 after a failure, 2 for an invalid "
-           "configuration.\nSee actord(8) and actord.conf(5).\n");
+           "configuration.\nA command that ends by itself passes on its status.\nSee actord(8) and "
+           "actord.conf(5).\n");
 }
 
 void command_line_print_usage(void)
@@ -216,6 +218,7 @@ void command_line_print_usage(void)
           "  -g, --group NAME       the group to join\n"
           "  -n, --name NAME        this node's name; default: the host name\n"
           "      --profile NAME     minimal: little traffic; quiet: be a station\n"
+          "      --grace S          the command's time from SIGTERM to SIGKILL\n"
           "      --stations         follow the group's stations\n"
           "      --watch auto       follow Tasmota, ESPHome and other devices\n"
           "      --on alert=URL     send a message when a member or station is missing\n"
@@ -225,7 +228,9 @@ void command_line_print_usage(void)
           "  -c, --config FILE      the settings; default: /etc/actord/actord.conf\n"
           "      --check            validate the settings, and print their effect\n"
           "\n"
-          "Example: actord -t mqtt://broker.example -g office --profile minimal --events\n"
+          "Examples:\n"
+          "  actord -t mqtt://broker.example -g poller -- ./poller\n"
+          "  actord -t mqtt://broker.example -g office --profile minimal --events\n"
           "\n"
           "`actord --help` lists all options. See also actord(8) and actord.conf(5).\n",
           stdout);

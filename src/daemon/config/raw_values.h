@@ -35,6 +35,7 @@ struct raw_values {
     char unsafe_file[PRINTABLE_MAX_BYTES]; // a file that other users can write; "": none
     struct diagnostics warnings;           // about the syntax of the files
     struct json_t *sources;                // the file and the patterns that it includes, or NULL
+    char **command;                        // the words after `--`, borrowed; NULL: none
     bool is_loaded;                        // by raw_values_load(), which restores no `sources`
 };
 

@@ -5,6 +5,7 @@
 #include "base/util/time_units.h"
 #include "command_line.h"
 #include "config_file.h"
+#include "job_settings.h"
 #include "raw_values.h"
 
 #include "asyncactor/presence.h"
@@ -82,9 +83,10 @@ static bool expand_profile(struct raw_values *raw_values)
             return false;
         }
     }
+    bool must_lead = has_service(raw_values) || raw_values->command != NULL;
     return profile == NULL || strcmp(profile, "minimal") != 0 ||
            raw_values_add(raw_values, option_by_name("never"), FROM_PROFILE, NULL, "--profile",
-                          has_service(raw_values) ? "false" : "true");
+                          must_lead ? "false" : "true");
 }
 
 #define NO_ROLE "a station has no steady role"
@@ -163,9 +165,13 @@ static void keep_turns_only_groups_quiet(struct settings *settings)
 }
 
 // Returns the last file named on the command line, else the default file if that exists, else NULL.
+// A job does not use the default file, which has the ports, hooks and name of the system's agent.
 static const char *find_file(const struct raw_values *raw_values)
 {
-    const char *path = access(SETTINGS_FILE, F_OK) == 0 ? SETTINGS_FILE : NULL;
+    const char *path = NULL;
+    if (raw_values->command == NULL && access(SETTINGS_FILE, F_OK) == 0) {
+        path = SETTINGS_FILE;
+    }
     for (int i = 0; i < raw_values->count; i++) {
         if (strcmp(raw_values->all[i].setting->name, "config") == 0) {
             path = raw_values->all[i].text;
@@ -199,6 +205,7 @@ bool settings_init(struct settings *settings, struct diagnostics *diagnostics)
         .raw_values = calloc(1, sizeof *settings->raw_values),
         .log_level = ACTOR_LOG_NOTICE,
         .bloc = {.timeout_ns = 4 * NS_PER_S},
+        .grace_ns = -1,
         .forget_ns = 604800 * NS_PER_S,
         .redis = {.interval_ns = 10 * NS_PER_S},
     };
@@ -227,13 +234,14 @@ bool settings_read(struct settings *settings, int argc, char **argv,
     if (settings->prints_services) {
         return diagnostics->count == 0;
     }
-    if (!expand_profile(settings->raw_values)) {
+    if (!job_settings_add_profile(settings->raw_values) || !expand_profile(settings->raw_values)) {
         diagnostics_add(diagnostics, "settings", "out of memory");
     }
     settings->is_unconfigured = settings->raw_values->groups == 0 &&
                                 raw_values_text(settings->raw_values, "group") == NULL &&
                                 raw_values_text(settings->raw_values, "transport") == NULL;
     raw_values_apply(settings->raw_values, settings, diagnostics);
+    job_settings_complete(settings, diagnostics);
     keep_turns_only_groups_quiet(settings);
     if (settings->is_station) {
         check_station(settings, diagnostics);
@@ -247,6 +255,9 @@ bool settings_read(struct settings *settings, int argc, char **argv,
 static bool group_has_work(const struct settings *settings, const struct group_settings *group)
 {
     const uint64_t role_events = 1U << ACTOR_EVENT_STEADY | 1U << ACTOR_EVENT_UNSTEADY;
+    if (settings->command != NULL) {
+        return true;
+    }
     if (raw_values_service_of(settings->raw_values, group->name) != NULL) {
         return true;
     }

@@ -117,7 +117,10 @@ struct settings {
     bool homeassistant_names; // also for each name; implies `homeassistant`
     const char *events_to;    // broker for events; NULL: the groups' transport
     enum actor_log_level log_level;
-    bool is_unconfigured; // neither a group nor a transport was given
+    char **command;        // the job: the words after `--`, borrowed from argv; NULL: none
+    int64_t grace_ns;      // of the job; -1: not set
+    bool has_default_name; // the job's agent takes the first free name of job_name()
+    bool is_unconfigured;  // neither a group nor a transport was given
     bool check, help, usage, version;
     bool prints_services;          // only this and `raw_values` are valid
     struct raw_values *raw_values; // owns all strings
@@ -136,7 +139,8 @@ bool settings_init(struct settings *settings, struct diagnostics *diagnostics);
 // Whether the IP address is a floating address of any service.
 bool settings_is_floating_address(const struct settings *settings, const char *ip);
 
-// Whether work depends on this host's roles: a service, shards, a vote or a steady leader's hook.
+// Whether work depends on this host's roles: a job, a service, shards, a vote or a steady leader's
+// hook.
 bool settings_has_work(const struct settings *settings);
 
 // Whether the settings show no use for the group's steady role: no work, and no setting that

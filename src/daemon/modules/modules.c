@@ -3,6 +3,8 @@
 #include "modules.h"
 
 const struct module *const all_modules[] = {
+    &job_module,
+    &first_wait_module,
 #ifndef WITHOUT_DIRECTORY
     &tracker_module,
     &export_files_module,

@@ -82,10 +82,25 @@ const char *monitor_sentence(const struct agent_group *group, enum cause cause)
                                      : drained_sentence;
 }
 
+// The hosts of a job do not run the packaged units, which some remedies name.
+static const char *remedy_for_job(const char *remedy)
+{
+    if (strstr(remedy, "systemctl") != NULL) {
+        return "run the same actord line on another host, or check that it runs and is connected "
+               "there; for a host that is gone for good, run `actorctl forget NAME`";
+    }
+    if (strstr(remedy, "journalctl") != NULL) {
+        return "read the log of actord on that host, and repair what it names";
+    }
+    return remedy;
+}
+
 static const char *remedy_of(const struct agent_group *group, enum cause cause)
 {
-    return watched_of(group) != NULL ? verdict_remedy(&watched_of(group)->verdict, cause)
-                                     : cause_kind(cause)->remedy;
+    const char *remedy = watched_of(group) != NULL
+                             ? verdict_remedy(&watched_of(group)->verdict, cause)
+                             : cause_kind(cause)->remedy;
+    return group->agent->settings->command != NULL ? remedy_for_job(remedy) : remedy;
 }
 
 static const char *plain_summary(const struct agent_group *group)

@@ -617,6 +617,9 @@ bool runners_report(struct agent_group *group, const char *id, enum runner_repor
     }
     char leader[65];
     const struct group_view view = view_of(group, leader);
+    if (report == RUNNER_FINISHED) {
+        group->agent->has_finished_command = true;
+    }
     struct placer_input input = {.type = PLACER_RUNNERS_CHANGED, .is_external = is_external};
     if (runner_table_report(runner, &view, report)) {
         input.type = report == RUNNER_FAILED ? PLACER_COMMAND_FAILED : PLACER_COMMAND_FINISHED;
