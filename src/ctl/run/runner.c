@@ -69,6 +69,7 @@ struct runner {
     bool has_started;                     // the supervisor has reported that the command started
     pid_t group;                          // the command's process group; 0: none
     int failure;                          // an exit status that overrides the command's; 0: none
+    bool has_warned_of_never;
     bool has_ended;
     int status;
 };
@@ -289,6 +290,22 @@ static void handle_refusal(struct runner *runner, const char *cause)
     }
 }
 
+// Under cron, a host that may not lead is an ordinary standby as long as another node leads.
+static void warn_of_implied_never(struct runner *runner, const json_t *state)
+{
+    const json_t *group = json_array_get(json_object_get(state, "groups"), 0);
+    if (runner->role.kind != ROLE_STEADY || runner->has_warned_of_never ||
+        !json_is_true(json_object_get(group, "implied_never"))) {
+        return;
+    }
+    if (runner->settings->never_waits && json_is_string(json_object_get(group, "steady"))) {
+        return;
+    }
+    runner->has_warned_of_never = true;
+    log_error("the command can never run here, because the agent's profile minimal implies "
+              "`never`; set `never = false` in its configuration, and run `actorctl reload`");
+}
+
 // Handles an event from the agent. A command is stopped immediately, but is started only after all
 // pending events are read, because a later event may revoke the leadership or lock.
 static void on_event(void *context, const json_t *event)
@@ -305,6 +322,9 @@ static void on_event(void *context, const json_t *event)
     }
     if (runner->failure == RUN_ERROR) {
         return;
+    }
+    if (is_event(event, "state")) {
+        warn_of_implied_never(runner, event);
     }
     if (is_event(event, "test") && runner->settings->task.view != NULL) {
         runner->settings->task.view->test_requests++;
