@@ -8,7 +8,7 @@ from case_listeners import await_leader
 from case_sensor import MINIMAL, await_poller, check_keeps_polling, start_sensor
 from cases import case
 from clock import check, check_duration, now, wait_until
-from ctl import start_agent
+from ctl import ACTORCTL, Runner, ask, ctl, start_agent
 from member_program import start_listener
 from processes import Node
 from world import DEFAULTS, World
@@ -116,3 +116,123 @@ def minimal_program_that_has_asked_reconnects_at_once(world: World) -> None:
         check_duration(now() - back, 2, f"the program has connected after {now() - back:.1f} s")
         wait_until(now() + 15)
         broker.kill()
+
+
+def causes_of(agent: Node) -> dict[str, dict[str, str]]:
+    return {cause["code"]: cause for cause in ask(agent, "-g", agent.events[0].group, "status")["verdict"]["causes"]}
+
+
+def await_ok(world: World, agent: Node) -> None:
+    world.wait(f"the verdict ok on {agent.name}", 20, lambda: ctl(agent, "check").returncode == 0)
+
+
+def check_stays_ok(world: World, agent: Node) -> None:
+    await_ok(world, agent)
+    since = now()
+    wait_until(since + 2 * DEFAULTS.cycle)
+    verdicts = [event.data for event in world.events("verdict", since, agent) if event["state"] != "ok"]
+    check(not verdicts, verdicts)
+
+
+def start_host(world: World, name: str, *options: str) -> Node:
+    agent = start_agent(world, name, *options)
+    Runner(world, agent, "sleep", "600")
+    return agent
+
+
+@case(seconds=60, timing=DEFAULTS)
+def runner_names_the_implied_never(world: World) -> None:
+    """`actorctl run` and the verdict name the remedy. Cron stays silent beside a leader, and an idle group is ok."""
+    world.start_broker()
+    agent, explicit = start_agent(world, "x", *MINIMAL), start_agent(world, "y", *MINIMAL, "--never")
+    check_stays_ok(world, agent)
+    once = ctl(agent, "run", "--no-wait", "true")
+    check(once.returncode == 75 and "`never = false`" in once.stderr, once)
+    check(not ctl(explicit, "run", "--no-wait", "true").stderr, "an explicit `never` is no mistake")
+
+    runner = world.spawn("runner", [str(ACTORCTL), "--socket", str(agent.socket), "run", "true"])
+    cause = world.wait("no-leader", 20, lambda: causes_of(agent).get("no-leader"))
+    check("`never = false`" in cause["remedy"], cause)
+    check(sum("`never = false`" in line for line in runner.log) == 1, runner.log)
+    runner.terminate()
+
+    start_agent(world, "z", *MINIMAL, "--never=false")
+    world.await_event("steady-ping", 15, node=agent)
+    once = ctl(agent, "run", "--no-wait", "true")
+    check(once.returncode == 75 and not once.stderr, once)
+
+
+@case(seconds=120, timing=DEFAULTS)
+def program_that_can_take_the_service_is_named(world: World) -> None:
+    """Agents, passive programs and those with `never` do not count, and the cause sends no incident."""
+    world.start_broker()
+    leader = start_host(world, "x")
+    world.await_event("steady", 15)
+    standby = start_host(world, "y")
+    start_agent(world, "z")
+    start_listener(world, "passive")
+    start_listener(world, "watcher", "watching")
+    check_stays_ok(world, standby)
+
+    joined = now()
+    display = start_listener(world, "display", "competing")
+    for agent in (leader, standby):
+        cause = world.wait("the cause", 20, lambda agent=agent: causes_of(agent).get("program-can-lead"))
+        check(cause["sentence"].startswith("the program display can lead") and ";" not in cause["sentence"], cause)
+        check(all(word in cause["remedy"] for word in ("`never`", "`prefer = 1`", "`preempt = true`")), cause)
+    wait_until(now() + DEFAULTS.cycle)
+    check(not world.events("incident", joined), "the cause has sent an incident")
+    display.terminate()
+    await_ok(world, standby)
+
+
+@case(seconds=120, timing=DEFAULTS)
+def preferred_hosts_take_the_role_from_a_program(world: World) -> None:
+    """With the verdict's second remedy, the service runs although the program has led first, and after a crash."""
+    world.start_broker()
+    display = start_listener(world, "display", "competing")
+    await_leader(world, display, "display")
+    hosts = [start_host(world, name, "--prefer", "1", "--preempt") for name in "xy"]
+    leader = world.await_event("steady", 30).node
+    (standby,) = (host for host in hosts if host is not leader)
+    check_stays_ok(world, standby)
+    world.await_event("steady", 10, leader.kill(), standby)
+
+
+@case(seconds=150, timing=DEFAULTS)
+def one_name_in_two_groups_is_reported(world: World) -> None:
+    """Each agent warns once. Only the one with a command is degraded, also after a restart of the broker."""
+    def await_cause() -> None:
+        world.wait("name-shared", 10, lambda: "name-shared" in causes_of(host))
+
+    broker = world.start_broker()
+    host = start_host(world, "x")
+    start_host(world, "y")
+    await_ok(world, host)
+    other = world.node("x", "--listen", str(world.dir / "other.sock"), groups=("other",))
+    other.socket = world.dir / "other.sock"
+    await_cause()
+    world.await_word(other, "also uses the node name x")
+    check_stays_ok(world, other)
+
+    broker.kill()
+    world.await_event("link-down", 5, node=host)
+    wait_until(broker.start() + DEFAULTS.cycle)
+    await_cause()
+    other.terminate()
+    await_ok(world, host)
+    for agent in (host, other):
+        check(sum("also uses the node name x" in line for line in agent.log) == 1, agent.log)
+
+
+@case(seconds=60, timing=DEFAULTS)
+def record_of_a_dead_namesake_causes_no_warning(world: World) -> None:
+    """The agent asks once, and nobody responds. Its own connection for events is no other process either."""
+    world.start_broker()
+    tap = world.tap("actor/@/")
+    tap.publish("actor/@/x", b'{"incarnation":5,"groups":["other"]}', retain=True)
+    host = start_host(world, "x", "--events-to", world.url)
+    start_host(world, "y")
+    check_stays_ok(world, host)
+    queries = [heard.payload for heard in tap.heard if b'"x"' in heard.payload]
+    check(len(queries) == 1 and not host.said("also uses the node name"), f"{queries} {host.log}")

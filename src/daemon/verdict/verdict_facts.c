@@ -118,6 +118,8 @@ static void add_finding(void *context, enum actor_finding finding, const char *t
     findings->silent_peers += finding == ACTOR_FINDING_PEER_SILENT;
     if (finding == ACTOR_FINDING_LOCAL_BROKER) {
         findings->has_local_broker = true;
+    } else if (finding == ACTOR_FINDING_SHARED_NAME) {
+        findings->shares_name = true;
     } else {
         causes_add(&findings->causes, causes[finding], "%s", text);
     }
@@ -219,6 +221,8 @@ static void collect_self(struct collected_facts *collected, const struct agent_g
     self->is_observer = settings->never_leads || (is_disabled && settings->is_disabled);
     self->is_passive = actor_is_passive(group->actor);
     self->is_observer |= self->is_passive;
+    self->candidacy = (struct candidacy){.preempts = settings->preempts,
+                                         .prefer = actor_config_prefer(settings->config)};
     self->is_unready = is_null || !agent_group_is_enabled(group);
     facts->is_disabled = is_disabled && !settings->is_disabled;
     const struct health_check *check = agent_group_failing_check(group);
@@ -245,6 +249,7 @@ static void add_other(void *collected, const struct actor_other *other)
         host->is_unheard = other->heard_ns == 0;
         host->is_observer = other->is_observer;
         host->is_passive = other->is_passive;
+        host->candidacy = (struct candidacy){other->is_program, other->preempt, other->prefer};
     }
 }
 
@@ -360,7 +365,8 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
                             .quiet_ns = quiet_ns(group),
                             .reported = findings->causes,
                             .silent_peers = findings->silent_peers,
-                            .has_local_broker = findings->has_local_broker};
+                            .has_local_broker = findings->has_local_broker,
+                            .shares_name = findings->shares_name};
     facts->has_remote_members =
         facts->has_local_broker && has_remote_members(past, findings->own_ip);
     facts->is_station = group->agent->settings->is_station;

@@ -42,7 +42,7 @@ void recollection_update(struct recollection *past, const struct agent_group *gr
 struct link_findings {
     struct causes causes;
     int silent_peers;
-    bool has_local_broker;
+    bool has_local_broker, shares_name;
     const char *own_ip; // set by the caller
 };
 void facts_diagnose(struct actor_link *link, struct link_findings *findings);

@@ -94,6 +94,7 @@ struct host_record {
     bool is_unheard;    // the transport reports it as present, but it has sent nothing
     bool is_unknown;    // it may have lost its record, because the group is too large
     bool wants_service; // it has, had or is configured to have a runner
+    struct candidacy candidacy;
     // The name, and what follows from its `orders:` messages, outlast its membership.
     char name[65];
     bool serves;    // it could start the service, so it must store each order

@@ -226,6 +226,59 @@ static void assess_own_host(const struct service_facts *service, struct causes *
     }
 }
 
+// --- Other processes that can stop the service ---------------------------------------------------
+
+static bool is_competing_program(const struct host_record *host)
+{
+    return host->candidacy.is_program && host->presence == HOST_PRESENT && !host->is_observer &&
+           !host->is_unready;
+}
+
+static bool is_standby(const struct service_facts *service, const struct host_record *host)
+{
+    if (host == service->leader || host->presence != HOST_PRESENT || !host->wants_service) {
+        return false;
+    }
+    return !host->is_observer && host->condition.obstacle_kind != OBSTACLE_NEVER_LEADS;
+}
+
+// `prefer` alone wins a failover, but does not take the role back from a program that has it.
+static bool can_keep_role(const struct service_facts *service, const struct host_record *program)
+{
+    FOR_HOSTS(host, service)
+    {
+        bool takes_over =
+            host->candidacy.preempts && host->candidacy.prefer > program->candidacy.prefer;
+        if (is_standby(service, host) && !takes_over) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void assess_programs(const struct service_facts *service, struct causes *causes)
+{
+    FOR_HOSTS(host, service)
+    {
+        if (is_competing_program(host) && can_keep_role(service, host)) {
+            causes_add(causes, CAUSE_PROGRAM_CAN_LEAD,
+                       "the program %s can lead, and the service does not run while it does",
+                       host->name);
+        }
+    }
+}
+
+static void assess_name(const struct service_facts *service, struct causes *causes)
+{
+    bool runs_shards = service->shards > 0 && !service->has_left_shards;
+    if (service->group->shares_name && (service->hosts[0].wants_service || runs_shards)) {
+        causes_add(causes, CAUSE_NAME_SHARED,
+                   "a process of another group also has the name %s, and its end would stop the "
+                   "service here",
+                   service->hosts[0].name);
+    }
+}
+
 // --- Moves that are held back --------------------------------------------------------------------
 
 // The leader's priority is known from its announcement.
@@ -404,6 +457,8 @@ void service_verdict_apply(struct service_facts *service, struct facts *group)
         assess_service(service, &group->reported);
         assess_shards(service, &group->reported);
         assess_own_host(service, &group->reported);
+        assess_programs(service, &group->reported);
+        assess_name(service, &group->reported);
         assess_moves(service, &group->reported);
         assess_outlook(service, &group->reported);
         assess_differences(service, &group->reported);

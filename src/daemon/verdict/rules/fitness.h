@@ -13,6 +13,13 @@ enum host_presence {
     HOST_ONE_WAY // it does not receive this node's messages
 };
 
+// What decides between two members that can both lead.
+struct candidacy {
+    bool is_program; // it is no agent, and so runs no service
+    bool preempts;
+    int prefer;
+};
+
 struct verdict_member {
     char name[65];
     enum host_presence presence;
@@ -24,6 +31,7 @@ struct verdict_member {
     bool is_disabled; // it has announced that, so its silence is no fault
     bool had_service; // the group had a service when this member left
     bool is_excused;  // it is muted, and its silence concerns neither a service nor a vote
+    struct candidacy candidacy;
 };
 
 struct fitness {

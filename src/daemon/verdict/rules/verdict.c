@@ -85,6 +85,12 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_NO_BEACONS] =
         {"no-beacons", LEVEL_DEGRADED, true,
          "start an agent of this group, and give this station the group's `cycle`"},
+    [CAUSE_NAME_SHARED] = {"name-shared", LEVEL_DEGRADED, true,
+                           "give each agent (--name) and each program on this broker its own name"},
+    [CAUSE_PROGRAM_CAN_LEAD] =
+        {"program-can-lead", LEVEL_DEGRADED, false,
+         "set `never` in that program, or `prefer = 1` (above the program's) "
+         "and `preempt = true` on the hosts of the service"},
     [CAUSE_NODE_DISABLED] = {"node-disabled", LEVEL_DEGRADED, false,
                              "run `actorctl enable` after the maintenance"},
     [CAUSE_CHECK_FAILING] = {"check-failing", LEVEL_DEGRADED, false,
@@ -278,6 +284,8 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
                 verdict->causes.awaits_watchdog = causes->awaits_watchdog;
             } else if (i == CAUSE_NO_STANDBY) {
                 verdict->causes.standby_remedy = causes->standby_remedy;
+            } else if (i == CAUSE_NO_LEADER) {
+                verdict->causes.leader_remedy = causes->leader_remedy;
             }
         }
         changes.is_any |= changes.begins[i] || changes.ends[i];
@@ -307,6 +315,9 @@ const char *verdict_remedy(const struct verdict *verdict, enum cause cause)
 {
     if (cause == CAUSE_SERVICE_DOWN && verdict->causes.awaits_watchdog) {
         return "wait; the service then starts by itself";
+    }
+    if (cause == CAUSE_NO_LEADER && verdict->causes.leader_remedy != NULL) {
+        return verdict->causes.leader_remedy;
     }
     const char *remedy = cause == CAUSE_NO_STANDBY ? verdict->causes.standby_remedy : NULL;
     return remedy != NULL ? remedy : kinds[cause].remedy;

@@ -38,6 +38,8 @@ enum cause {
     CAUSE_PEER_SILENT,
     CAUSE_MEMBER_SILENT,
     CAUSE_NO_BEACONS,
+    CAUSE_NAME_SHARED,
+    CAUSE_PROGRAM_CAN_LEAD,
     CAUSE_NODE_DISABLED,
     CAUSE_CHECK_FAILING,
     CAUSE_SERVICE_UNSTABLE,
@@ -87,6 +89,7 @@ struct causes {
     bool awaits_watchdog;  // that transition is the wait of rule L12
     bool is_voting_broken; // CAUSE_VOTING_REDUCED is no passing effect of a restart or hand-over
     const char *standby_remedy; // static; NULL: the general remedy of CAUSE_NO_STANDBY fits
+    const char *leader_remedy;  // the same for CAUSE_NO_LEADER
 };
 
 // Adds text to a sentence, after `separator` unless it is the first. Control characters and invalid

@@ -30,6 +30,7 @@ struct facts {
     int failing_check;   // the number of one of this node's health checks; 0: all pass
     bool is_check_optional;
     bool has_local_broker, has_remote_members;
+    bool shares_name;             // a process of another group has this node's name on the broker
     int voters, reachable_voters; // 0 outside of strict groups
     int64_t quiet_ns;             // members send at least once in this time
     int silent_peers;             // listed peers of the transports, which know them only by address
