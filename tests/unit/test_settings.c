@@ -170,7 +170,6 @@ static const struct {
     {"--cycle", "--cycle: an argument is missing"},
     {"-g", "-g: an argument is missing"},
     {"backup", "backup: only options are allowed"},
-    {"--events -- backup", "backup: only options are allowed"},
     {"-n a/b", "--name a/b: a node's name must be 1 to 64 bytes"},
     {"-g a -g a", "--group a: the group is named twice"},
     {"-g a/b", "--group a/b: "},

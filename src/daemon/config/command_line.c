@@ -78,17 +78,21 @@ void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
 {
     struct option longs[LONGS_MAX + 1];
     char shorts[2 * LONGS_MAX + 3];
-    int option = 0;
+    int option = 0, at = 1;
     build_getopt_tables(longs, shorts);
     opterr = 0;
     optind = 0; // makes glibc restart parsing from the first argument
     while (option != -1) {
-        int at = optind > 0 ? optind : 1;
+        at = optind > 0 ? optind : 1;
         optarg = NULL;
         option = getopt_long(argc, argv, shorts, longs, NULL);
         if (option != -1) {
             read_option(raw_values, option, argv[at], diagnostics);
         }
+    }
+    if (optind < argc && strcmp(argv[at], "--") == 0) {
+        raw_values->command = argv + optind;
+        return;
     }
     // Report a stray argument only if there was no other error: it may be the value of an unknown
     // option.
