@@ -23,6 +23,7 @@ import notification
 import services
 import tutorial
 import upgrading
+import user_unit
 from clock import Failure, Skip, check, now
 from guest import Guest, wait
 from lan import Lan
@@ -451,6 +452,7 @@ PARTS = {
     "database": database.STEPS,
     "notification": notification.STEPS,
     "beacons": beacons.STEPS,
+    "line": user_unit.STEPS,
     "fleet": fleet.STEPS,
     "members": members.STEPS,
     "readme": (quick_start, from_source, configure_and_make),
@@ -466,7 +468,7 @@ def prepare(keep: pathlib.Path, part: str, directory: pathlib.Path) -> tuple[pat
         packages = {version: image.released_package(keep, version) for version in versions}
         packages["new"] = image.current_package(keep)
         system = image.guest_system(keep, packages["new"])
-    elif part in ("services", "tutorial", "beacons", "members"):
+    elif part in ("services", "tutorial", "beacons", "line", "members"):
         packages = {"new": image.current_package(keep)}
         system = image.service_system(keep, packages["new"], directory / "shared" / "nginx")
     elif part == "notification":
