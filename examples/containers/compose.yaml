@@ -6,20 +6,14 @@
 # With Docker, write `docker` for `podman`, and leave out the second line.
 # Multicast needs the host's network, which podman-compose 1.0.3 (Debian 12) cannot use.
 services:
-  agent:
-    image: localhost/actord
-    command: [--name, "${NODE}", --group, web, --transport, "udp://239.255.77.77?iface=${DEVICE}"]
-    network_mode: host
-    volumes: [state:/var/lib/actord, socket:/run/actord]
-    restart: always
   web:
     build: {context: ., dockerfile: web.Dockerfile}
+    command: [--group, web, --transport, "udp://239.255.77.77?iface=${DEVICE}",
+              --, sh, -c, "hostname >index.html && exec busybox httpd -f -p 8080"]
     hostname: "${NODE}"
     network_mode: host
-    volumes: [socket:/run/actord]
-    depends_on: [agent]
+    volumes: [state:/var/lib/actord]
     restart: always
 
 volumes:
   state:
-  socket:

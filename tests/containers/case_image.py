@@ -65,12 +65,12 @@ class Engine:
         return self.run("curl --noproxy '*' -fsm 1 http://127.0.0.1:8080/").stdout.strip()
 
     def is_healthy(self) -> bool:
-        return self.run("podman healthcheck run containers_agent_1").returncode == 0
+        return self.run("podman healthcheck run containers_web_1").returncode == 0
 
 
 @case(seconds=120)
 def image_runs_the_example(world: World) -> None:
-    """The web server runs on one host, and moves when its agent stops. The health check follows the verdict."""
+    """The web server runs on one host, and moves when its container stops. The health check follows the verdict."""
     if "RELEASE" not in os.environ or os.geteuid() != 0 or not shutil.which("docker-compose"):
         raise Skip("it needs root, RELEASE and the packages of [release-test]")
     hosts = dict(zip("ab", start_lan(world, "ab").hosts, strict=True))
@@ -81,11 +81,13 @@ def image_runs_the_example(world: World) -> None:
     world.wait("two healthy agents", 30, lambda: all(engine.is_healthy() for engine in engines.values()))
     (old,) = world.wait("the web server", 15, lambda: [name for name in "ab" if engines[name].page() == name])
     new = "ab".replace(old, "")
-    engines[old].run("podman stop containers_agent_1")
+    engines[old].run("podman stop containers_web_1")
     world.wait("the web server on the other host", 15, lambda: engines[new].page() == new)
+    status = engines[old].run("podman inspect --format '{{.State.ExitCode}}' containers_web_1").stdout.strip()
+    check(status == "0", f"the stopped container has the status {status}")
     check(not engines[old].page(), "the web server runs on both hosts")
     world.wait("an unhealthy agent without a standby", 30, lambda: not engines[new].is_healthy())
     state = engines[new].run("podman volume inspect --format '{{.Mountpoint}}' containers_state").stdout.strip()
     check(list(pathlib.Path(state).glob("*.epoch")), "the volume has no epoch")
-    has_certificates = engines[new].run("podman exec containers_agent_1 test -s /etc/ssl/certs/ca-certificates.crt")
+    has_certificates = engines[new].run("podman exec containers_web_1 test -s /etc/ssl/certs/ca-certificates.crt")
     check(has_certificates.returncode == 0, "the image has no CA certificates")
