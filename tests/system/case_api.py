@@ -135,6 +135,20 @@ def api_page(world: World) -> None:
     check(again.status == 304 and not body, f"status {again.status}, {len(body)} bytes")
 
 
+@case(seconds=3)
+def api_takes_large_headers(world: World) -> None:
+    """The cookies and tokens of a single sign-on proxy may have 32 kB."""
+    listening(world, "a")
+    cookies = "; ".join(f"c{number:03}={'x' * 313}" for number in range(100))
+    for headers in ({"Cookie": "a=" + "x" * 32000}, {"Cookie": cookies}, {"X-Token": "x" * 32000}):
+        for path in ("/", "/v1/groups", "/metrics"):
+            connection = connect(place_of(world, "a"))
+            connection.request("GET", path, headers=headers)
+            answer = connection.getresponse()
+            check(answer.status == 200 and answer.read(), f"{path} has status {answer.status}")
+            connection.close()
+
+
 @case(seconds=15, long_lease=True)
 def api_reader_stops(world: World) -> None:
     """A reader that stops reading is dropped; no beacon is missed."""

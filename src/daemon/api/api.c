@@ -665,7 +665,8 @@ static struct listener *prepare_listener(struct api *api, const char *endpoint)
                                    .admit_context = &listener->auth,
                                    .context = api,
                                    .connections_max = CONNECTIONS_MAX,
-                                   .evicts_idle = true};
+                                   .evicts_idle = true,
+                                   .takes_large_headers = true};
     FOR_EXTENSIONS (entry, api->agent, clients_max) {
         listener->site.connections_max += entry->module->api->clients_max();
     }

@@ -22,6 +22,9 @@
 // the interval of the check for slow clients.
 enum {
     CONNECTION_BYTES = 16384,
+    // libmicrohttpd reads the headers into one half of this memory, and copies cookies to the
+    // other.
+    LARGE_CONNECTION_BYTES = 81920,
     IDLE_TIMEOUT_S = 30,
     RESPONSE_INTERVAL_MAX_MS = 60000,
     SLOW_CHECK_MS = 5000
@@ -507,9 +510,10 @@ static struct MHD_Daemon *start_daemon(struct server *server, int fd)
         server, MHD_OPTION_EXTERNAL_LOGGER, ignore_line, NULL, MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT,
         server->site->connections_max + (server->site->evicts_idle ? SPARE_CONNECTIONS : 0),
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES, MHD_OPTION_CONNECTION_TIMEOUT,
-        (unsigned)IDLE_TIMEOUT_S, MHD_OPTION_NOTIFY_COMPLETED, on_completed, server,
-        MHD_OPTION_NOTIFY_CONNECTION, on_connection, server, MHD_OPTION_END);
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        (size_t)(server->site->takes_large_headers ? LARGE_CONNECTION_BYTES : CONNECTION_BYTES),
+        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_TIMEOUT_S, MHD_OPTION_NOTIFY_COMPLETED,
+        on_completed, server, MHD_OPTION_NOTIFY_CONNECTION, on_connection, server, MHD_OPTION_END);
 }
 
 static void watch(struct server *server, uv_loop_t *loop)

@@ -50,7 +50,8 @@ struct site {
     const void *admit_context;
     void *context;
     unsigned connections_max;
-    bool evicts_idle; // at the limit, a new connection evicts the longest-idle connection
+    bool evicts_idle;         // at the limit, a new connection evicts the longest-idle connection
+    bool takes_large_headers; // up to 32 kB, as from a single sign-on proxy
 };
 
 // Return a header or a query parameter, or NULL if absent.
