@@ -152,7 +152,7 @@ def runner_names_the_implied_never(world: World) -> None:
 
     runner = world.spawn("runner", [str(ACTORCTL), "--socket", str(agent.socket), "run", "true"])
     cause = world.wait("no-leader", 20, lambda: causes_of(agent).get("no-leader"))
-    check("`never = false`" in cause["remedy"], cause)
+    check("`never = false`" in cause["remedy"] and "`never = false`" in cause["sentence"], cause)
     check(sum("`never = false`" in line for line in runner.log) == 1, runner.log)
     runner.terminate()
 
@@ -174,14 +174,15 @@ def program_that_can_take_the_service_is_named(world: World) -> None:
     start_listener(world, "watcher", "watching")
     check_stays_ok(world, standby)
 
-    joined = now()
+    history = [entry["cause"] for entry in ask(leader, "history")]
     display = start_listener(world, "display", "competing")
     for agent in (leader, standby):
         cause = world.wait("the cause", 20, lambda agent=agent: causes_of(agent).get("program-can-lead"))
-        check(cause["sentence"].startswith("the program display can lead") and ";" not in cause["sentence"], cause)
-        check(all(word in cause["remedy"] for word in ("`never`", "`prefer = 1`", "`preempt = true`")), cause)
+        check("in place of the service (display);" in cause["sentence"], cause)
+        said = ctl(agent, "check").stdout
+        check(all(words in said for words in ("`never`", "`prefer = 1`", "`preempt = true`")), said)
     wait_until(now() + DEFAULTS.cycle)
-    check(not world.events("incident", joined), "the cause has sent an incident")
+    check([entry["cause"] for entry in ask(leader, "history")] == history, "the cause is an incident")
     display.terminate()
     await_ok(world, standby)
 

@@ -256,15 +256,21 @@ static bool can_keep_role(const struct service_facts *service, const struct host
     return false;
 }
 
+// `actorctl check` prints only the sentence, which therefore has the remedies too.
 static void assess_programs(const struct service_facts *service, struct causes *causes)
 {
+    char list[SENTENCE_BYTES] = "";
     FOR_HOSTS(host, service)
     {
         if (is_competing_program(host) && can_keep_role(service, host)) {
-            causes_add(causes, CAUSE_PROGRAM_CAN_LEAD,
-                       "the program %s can lead, and the service does not run while it does",
-                       host->name);
+            sentence_add(list, ", ", "%s", host->name);
         }
+    }
+    if (list[0] != '\0') {
+        causes_add(causes, CAUSE_PROGRAM_CAN_LEAD,
+                   "a program can lead in place of the service (%.200s); it needs `never`, or the "
+                   "service's hosts need `prefer = 1` and `preempt = true`",
+                   list);
     }
 }
 

@@ -89,8 +89,8 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
                            "give each agent (--name) and each program on this broker its own name"},
     [CAUSE_PROGRAM_CAN_LEAD] =
         {"program-can-lead", LEVEL_DEGRADED, false,
-         "set `never` in that program, or `prefer = 1` (above the program's) "
-         "and `preempt = true` on the hosts of the service"},
+         "set `.never = true` in a C program, or `never=True` in Python; or give the hosts "
+         "`preempt = true` and a `prefer` above the program's, and run `actorctl reload`"},
     [CAUSE_NODE_DISABLED] = {"node-disabled", LEVEL_DEGRADED, false,
                              "run `actorctl enable` after the maintenance"},
     [CAUSE_CHECK_FAILING] = {"check-failing", LEVEL_DEGRADED, false,

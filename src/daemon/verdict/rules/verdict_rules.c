@@ -80,15 +80,14 @@ static bool uses_only_turns(const struct facts *facts)
     return facts->members[0].is_observer && (facts->has_turn_holder || facts->is_minimal);
 }
 
-// Returns NULL unless this node cannot lead because of its settings.
-static const char *remedy_for_observer(const struct facts *facts)
+static void name_never(const struct facts *facts, struct causes *causes)
 {
     const struct verdict_member *self = &facts->members[0];
-    if (!self->is_observer || self->is_passive || self->is_nonvoter) {
-        return NULL;
+    if (self->is_observer && !self->is_passive && !self->is_nonvoter) {
+        causes_add(causes, CAUSE_NO_LEADER, "this host needs `never = false` to lead");
+        causes->leader_remedy = "set `never = false` on the hosts that may lead, since the profile "
+                                "minimal implies `never`; or repair a member that may";
     }
-    return "set `never = false` on the hosts that may lead, since the profile minimal implies "
-           "`never`; or start, enable or repair a member that may";
 }
 
 static void assess_leader(const struct facts *facts, struct causes *causes)
@@ -102,8 +101,8 @@ static void assess_leader(const struct facts *facts, struct causes *causes)
     if (facts->waits_for[0] != '\0') {
         causes_add(causes, CAUSE_NO_LEADER, "%s", facts->waits_for);
     } else if (list_obstacles(facts, DUTY_LEAD, list) == 0) {
+        name_never(facts, causes);
         causes_add(causes, CAUSE_NO_LEADER, "no member can lead: %s", list);
-        causes->leader_remedy = remedy_for_observer(facts);
     }
 }
 
