@@ -237,6 +237,23 @@ def alert_explains_an_undelivered_alarm(world: World) -> None:
     check(re.fullmatch(r"g: nobody is missing\. a could not reach the broker for [1-9]\d s\.", text), text)
 
 
+@case(seconds=500, timing=DEFAULTS, slack=0.05)
+def slow_crash_loop_hides_no_member(world: World) -> None:
+    """The broker runs for 170 s at a time, which is just too short to confirm a death under `minimal`."""
+    world.start_broker()
+    chat = Webhook(world)
+    agents = [stored_agent(world, name, "--profile=minimal", f"--on=alert={chat.url}") for name in "ab"]
+    world.wait("the first message", 180, lambda: chat.taken)
+    world.broker.kill()
+    agents[1].kill()
+    world.broker.start()
+    wait_until(now() + 170)
+    check(len(chat.taken) == 1, chat.taken)
+    world.broker.kill()
+    world.broker.start()
+    check(world.wait("an alarm", 30, lambda: chat.taken[1:])[0].get("blind"), chat.taken)
+
+
 class Smtp(socketserver.StreamRequestHandler):
     def handle(self):
         self.wfile.write(b"220 ready\r\n")

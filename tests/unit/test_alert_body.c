@@ -315,6 +315,16 @@ TEST(name_in_its_grace_is_unheard)
     ck_assert_str_eq(text(), "g: 1 of 4 is missing. 2 of 4 have not been heard yet. New: p2.");
 }
 
+TEST(member_is_unheard_after_its_grace_while_it_is_asked)
+{
+    add(2, "m", NAME_ONLINE, NULL);
+    views[0].is_station = false;
+    entries[0].observed.is_present = entries[0].member.is_unheard = true;
+    ck_assert_str_eq(text(), "g: all 2 are there.");
+    entries[0].member.is_in_doubt = true;
+    ck_assert_str_eq(text(), "g: 1 of 2 has not been heard yet.");
+}
+
 TEST(unreported_blindness_follows_the_headline)
 {
     add(2, "p", NAME_ONLINE, NULL);

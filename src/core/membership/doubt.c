@@ -121,6 +121,11 @@ bool doubt_has_record(const struct engine *e, const struct node *node)
     return e->config.lingers && rests_on_record(node);
 }
 
+bool doubt_is_open(const struct engine *e, const struct node *node)
+{
+    return doubt_has_record(e, node) && is_open(e, node);
+}
+
 void doubt_raise(struct engine *e, node_id id)
 {
     raise_doubt(e, nodes_get(&e->nodes, id), DOUBT_RAISED, 0);

@@ -14,6 +14,9 @@ bool doubt_accept_record(struct engine *e, const struct peer *peer);
 // Whether the node is a member whose record the questions of this rule can check.
 bool doubt_has_record(const struct engine *e, const struct node *node);
 
+// Whether the member has such a record, and has yet to respond to a doubt about it.
+bool doubt_is_open(const struct engine *e, const struct node *node);
+
 // Asks such a member, unless it is being asked already.
 void doubt_raise(struct engine *e, node_id id);
 
@@ -34,6 +37,7 @@ int64_t doubt_discovery_ns(const struct engine *e, uint32_t members);
 #else // firmware reads no presence records
 
 #define doubt_accept_record(e, peer) true
+#define doubt_is_open(e, node) false
 #define doubt_turn_begins(e) ((void)0)
 #define doubt_step(e, input, fx) ((void)0)
 #define doubt_due_ns(e) NEVER

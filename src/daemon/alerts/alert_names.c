@@ -275,6 +275,10 @@ static bool is_in_grace(const struct alert_survey *survey, const struct name_vie
         if (!view->entry->member.is_unheard || strcmp(view->name, survey->self) == 0) {
             return false;
         }
+        // The questions to a silent member may outlast its grace.
+        if (view->entry->member.is_in_doubt) {
+            return true;
+        }
         return !observed->is_present || survey->times->now_ns < view->entry->member.grace_ns;
     }
     // A device without regular reports does not repeat itself, so its reported state stays valid.

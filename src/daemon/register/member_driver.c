@@ -308,7 +308,8 @@ static void poll_member(void *context, const struct actor_other *other)
     step(self, (struct member_input){.type = MEMBER_INPUT_STATUS,
                                      .name = other->name,
                                      .heard_ns = other->heard_ns,
-                                     .back_by_ns = other->back_by_ns});
+                                     .back_by_ns = other->back_by_ns,
+                                     .is_in_doubt = other->is_in_doubt});
 }
 
 static void poll_record(void *context, const char *name, uint32_t index)

@@ -178,6 +178,7 @@ static void on_status(struct member_register *m, struct register_entry *entry,
         observed->deadline_ns = MAX(observed->deadline_ns, in->back_by_ns);
         return;
     }
+    entry->member.is_in_doubt = in->is_in_doubt;
     if (in->heard_ns > entry->member.heard_ns) {
         entry->member.heard_ns = in->heard_ns;
         entry->member.is_unheard = false;

@@ -128,7 +128,7 @@ enum member_input_type {
     // A leave from the engine; fields: name, reason. A second one with NAME_LEFT corrects the
     // reason, if the member's own `left` arrives late.
     MEMBER_INPUT_LEAVE,
-    MEMBER_INPUT_STATUS, // when a member was last heard; fields: name, heard_ns, back_by_ns
+    MEMBER_INPUT_STATUS, // when a member was last heard; fields: name, heard_ns to is_in_doubt
     MEMBER_INPUT_PRESENCE_RECORD, // the broker has a presence record; field: name
     MEMBER_INPUT_STATION, // the name is a station's, and has no events as a member; field: name
     MEMBER_INPUT_FORGET,  // all agents forget the name, if it is offline; field: name
@@ -143,6 +143,7 @@ struct member_input {
     enum name_reason reason;
     int64_t heard_ns;
     int64_t back_by_ns; // the end of a sleep that the member has begun; 0: none
+    bool is_in_doubt;
     const uint8_t *message;
     size_t len;
 };
