@@ -74,7 +74,7 @@ def missing_member_outlasts_restart(world: World) -> None:
 
 @case(seconds=40, timing=TOLERANT, long_lease=True)
 def missing_member_has_died_during_a_stop(world: World) -> None:
-    """A returning agent's verdict names the member that has died meanwhile, until a reload, but none that has stopped."""
+    """A returning agent's verdict names a member that has died meanwhile, until a reload, but no stopped one."""
     world.start_broker()
     config = world.dir / "a.conf"
     config.write_text("")
