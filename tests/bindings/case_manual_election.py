@@ -62,6 +62,13 @@ def election_in_python(world: World) -> None:
 
 
 @case(seconds=40, timing=DEFAULTS)
+def election_in_readme(world: World) -> None:
+    """So does the README's Python program."""
+    world.start_broker()
+    check_one_works(world, [start(world, name, manual.block("readme-python")) for name in ("one", "two")])
+
+
+@case(seconds=40, timing=DEFAULTS)
 def election_in_c(world: World) -> None:
     """The C program builds with the page's command, and works on one copy."""
     world.start_broker()

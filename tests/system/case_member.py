@@ -64,7 +64,10 @@ def member_example(world: World) -> None:
 def member_of_readme(world: World) -> None:
     """The README's program builds with the README's command, and reports an agent's join and leave."""
     example = (ROOT / "examples/member/sensor.c").read_text()
-    check(example.endswith(manual.blocks("readme-member")[0]), "the README's program differs from sensor.c")
+    source, minimal = manual.blocks("readme-member")[0], ".minimal = true, "
+    check(minimal in source, "the README's program is not minimal, although its agents are")
+    is_same = example.replace(minimal, "").endswith(source.replace(minimal, ""))
+    check(is_same, "the README's program differs from sensor.c in more than its profile")
     world.timing = DEFAULTS
     world.start_broker()
     program = start_readme_program(world)

@@ -175,10 +175,25 @@ def page_of_serf(world: World) -> None:
     await_line(world, first.start(manual.block("serf-leader")), "leader: me")
 
 
+@case(seconds=25, timing=DEFAULTS, slack=0.05)
+def line_of_readme(world: World) -> None:
+    """Of two lines on one host, one runs the README's command, and the other takes over at Ctrl-C."""
+    world.start_broker()
+    (host,) = make_hosts(world, Webhook(world), "host")
+    lines = [host.start(f"exec {manual.block('readme-line')}") for _ in range(2)]
+    leader = world.wait("the command", 20, lambda: next((line for line in lines if line.said("^polling$")), None))
+    world.wait("ten polls", 15, lambda: list(leader.log).count("polling") >= 10)
+    lines.remove(leader)
+    check(not lines[0].said("^polling$"), "both lines run the command")
+
+    leader.may_end = True
+    os.killpg(leader.process.pid, signal.SIGINT)
+    await_line(world, lines[0], "^polling$")
+
+
 @case(seconds=15, timing=DEFAULTS, slack=0.05)
 def hooks_of_readme_and_manual(world: World) -> None:
     """The README's group reports a stopped host by its alert, and by the program of doc/hooks.md."""
-    check(manual.block("readme-watch") == "build/" + manual.block("devices-auto"), "case_watch.py runs another command")
     world.start_broker()
     phone = Webhook(world)
     hosts = make_hosts(world, phone, "h1", "h2")

@@ -32,6 +32,13 @@ def configure_and_install(guest: Guest) -> None:
     run_beacon_example(guest)
 
 
+def install_packages(guest: Guest) -> None:
+    """The same with the packages, which the guest builds for its own release."""
+    guest.run("apt-get install -y --no-install-recommends git; cp -a /shared/actord .", BUILD_SECONDS)
+    type_in_clone(guest, manual.block("readme-package"))
+    run_beacon_example(guest)
+
+
 def install_core(guest: Guest) -> None:
     guest.run("cp -a /shared/actord .")
     type_in_clone(guest, manual.block("install-core"))

@@ -419,6 +419,11 @@ def configure_and_make(site: Site) -> None:
     readme.configure_and_install(site.guests[1])
 
 
+def own_packages(site: Site) -> None:
+    """README.md, typed literally: the Debian packages, and then the unit"""
+    readme.install_packages(site.guests[2])
+
+
 def core_alone(site: Site) -> None:
     """doc/install.md, typed literally: the core alone, and then the README's agent, subscriber and program"""
     readme.install_core(site.guests[0])
@@ -455,7 +460,7 @@ PARTS = {
     "line": user_unit.STEPS,
     "fleet": fleet.STEPS,
     "members": members.STEPS,
-    "readme": (quick_start, from_source, configure_and_make),
+    "readme": (quick_start, from_source, configure_and_make, own_packages),
     "core": (core_alone,),
 }
 
