@@ -38,7 +38,9 @@ def start(pair):
     pair.witness.run("systemctl restart mosquitto; cd /shared; touch lock log; chmod a+rw lock log; chmod a+rx .")
     for guest in pair.guests:
         guest.run(f"echo 192.0.2.{pair.witness.host.number} broker.example >>/etc/hosts")
-        guest.run(f"apt-get install -y {pair.package}; systemctl start actord; useradd --create-home ann")
+        guest.run(f"apt-get install -y {pair.package}")
+        guest.write("/etc/actord/actord.conf", "group system {}")
+        guest.run("systemctl start actord; useradd --create-home ann")
         guest.write("/home/ann/poller", POLLER)
         guest.write("/home/ann/.config/systemd/user/poller.service", manual.block("election-unit"))
         guest.run("chmod +x /home/ann/poller; chown -R ann /home/ann; loginctl enable-linger ann")
