@@ -13,4 +13,5 @@ def start_member(world: World, name: str) -> Node:
 
 
 def start_listener(world: World, name: str, kind: str = "member", group: str = "g") -> Node:
-    return world.spawn(name, [str(ACTORD.parent / "tests/system/listener"), name, world.urls.get(name, world.url), kind, group])
+    url = world.urls.get(name, world.url)
+    return world.spawn(name, [str(ACTORD.parent / "tests/system/listener"), name, url, kind, group])

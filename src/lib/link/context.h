@@ -102,11 +102,11 @@ struct actor_link {
     struct link_lock lock;
     struct event_queue event_queue; // the event queue of actor_link_next()
     uv_async_t wakeup;              // schedules work for the next loop iteration
+    // When the outermost callback began, and the length and the end of the last slow one.
+    int64_t callback_ns, blocked_for_ns, unblocked_ns;
     // A program has just asked for the steady role. Any thread may set this, and then sends
     // `wakeup`.
     _Atomic bool becomes_urgent;
-    // When the outermost callback began, and the length and the end of the last slow one.
-    int64_t callback_ns, blocked_for_ns, unblocked_ns;
     bool busy;        // an application callback is running; see link_begin_callback()
     bool is_running;  // the loop is running
     int error;        // the error that ended the loop
