@@ -112,8 +112,9 @@ static void warn_of_long_action(struct actor *actor)
     requests->has_refused_time = true;
     link_log(actor->link, ACTOR_LOG_WARNING,
              "%s: actor_may_act() can never be true for an action of %g s, which must fit into "
-             "%s%s; check between shorter steps, or set a limit of over twice that time",
-             actor->group, (double)for_ns / NS_PER_S, lease, keepalive);
+             "%s%s; check between shorter steps, or raise %s to over twice that time",
+             actor->group, (double)for_ns / NS_PER_S, lease, keepalive,
+             exceeds_lease && exceeds_keepalive ? "both" : "that limit");
 }
 
 // An idle agent gives way only to a program that has asked (rule L2).
