@@ -13,6 +13,7 @@ services:
     hostname: "${NODE}"
     network_mode: host
     volumes: [state:/var/lib/actord]
+    stop_grace_period: 20s # more than the hand-over and --grace together
     restart: always
 
 volumes:

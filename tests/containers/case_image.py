@@ -21,9 +21,10 @@ exec /usr/bin/podman --root "$DIR/root" --runroot "$DIR/run" --tmpdir "$DIR/tmp"
     --storage-driver vfs --cgroup-manager cgroupfs --events-backend none "$@"
 """
 SETTINGS = '[containers]\ndefault_ulimits = ["nofile=1024:1024", "nproc=1024:1024"]\n'
+# Docker's format, which docker-compose builds too, keeps the health check of the base image.
 LOAD = """podman load -i "$RELEASE"/actord-*-image-amd64.tar
 podman tag "$(podman images --quiet localhost/actord)" localhost/actord
-podman build --network host --isolation chroot --tag containers_web --file web.Dockerfile ."""
+podman build --format docker --network host --isolation chroot --tag containers_web --file web.Dockerfile ."""
 
 
 class Engine:
@@ -84,7 +85,8 @@ def image_runs_the_example(world: World) -> None:
     engines[old].run("podman stop containers_web_1")
     world.wait("the web server on the other host", 15, lambda: engines[new].page() == new)
     status = engines[old].run("podman inspect --format '{{.State.ExitCode}}' containers_web_1").stdout.strip()
-    check(status == "0", f"the stopped container has the status {status}")
+    log = engines[old].run("podman logs containers_web_1").stderr
+    check(status == "0", f"the stopped container has the status {status}:\n{log}")
     check(not engines[old].page(), "the web server runs on both hosts")
     world.wait("an unhealthy agent without a standby", 30, lambda: not engines[new].is_healthy())
     state = engines[new].run("podman volume inspect --format '{{.Mountpoint}}' containers_state").stdout.strip()
