@@ -199,6 +199,7 @@ def line_passes_on_the_status(world: World) -> None:
     for status, line in lines.items():
         line.expect(status, 2 * START)
         check(line.output.read_text() == "ran\n", line.output.read_text())
+        check(line.said(f"the command has ended with status {status}"), line.log)
 
 
 def terminate(line):

@@ -25,6 +25,7 @@ static struct {
     pid_t runner; // 0: none, or it has ended
     struct child *child;
     struct child_result end;
+    bool is_stopped; // by this agent
     int socket;
     char path[PRIVATE_SOCKET_PATH_BYTES];
 } job;
@@ -197,6 +198,7 @@ int job_take_socket(const char **path)
 
 void job_stop(void)
 {
+    job.is_stopped = true;
     if (job.runner != 0) {
         kill(job.runner, SIGTERM);
         kill(job.runner, SIGCONT);
@@ -231,6 +233,13 @@ static void on_runner_ended(void *context, const struct child_result *end)
     job.runner = 0;
     job.child = NULL;
     job.end = *end;
+    // A command that this agent has stopped needs no explanation.
+    bool has_own_status = end->number != 0 || agent->has_finished_command;
+    if (end->end == CHILD_EXITED && has_own_status && !job.is_stopped &&
+        agent->settings->log_level >= ACTOR_LOG_NOTICE) {
+        log_printf(ACTOR_LOG_NOTICE, "the command has ended with status %d -> leaving",
+                   end->number);
+    }
     agent->leave(agent);
 }
 
