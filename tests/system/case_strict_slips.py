@@ -103,6 +103,17 @@ def strict_remove_needs_a_name(world: World) -> None:
     check(done.returncode == 2 and "strict leave" in done.stderr and len(roles(first)) == 3, done)
 
 
+@case(seconds=10)
+def strict_repeated_commands_say_the_truth(world: World) -> None:
+    """A hand-over to the leader itself or from a follower, and a second removal, each name their own cause."""
+    leader, follower, removed = start_three(world)
+    check("no other voter" in ctl(leader, "strict", "handover", leader.name).stderr, "to itself")
+    check("does not lead" in ctl(follower, "strict", "handover", leader.name).stderr, "from a follower")
+    check(ctl(leader, "strict", "remove", removed.name).returncode == 0, "the removal has failed")
+    again = ctl(leader, "strict", "remove", removed.name)
+    check("is no member" in again.stderr, again)
+
+
 @case(seconds=50, partitioned=True)
 def strict_two_clusters_are_degraded(world: World) -> None:
     """The lost majority returns after `solo`. Both sides say so, until it is reset."""

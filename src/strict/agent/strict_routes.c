@@ -664,7 +664,10 @@ static void hand_over(struct agent_group *group, const char *node, struct respon
     if (error != ACTOR_OK) {
         CALL_MODULES(group->agent, handing_over, group, false);
     }
-    respond_done(error, "this node does not lead, or there is no such member", response);
+    respond_done(error,
+                 error == ACTOR_ESTATE ? "this node does not lead"
+                                       : "no other voter of that name can take over now",
+                 response);
 }
 
 void strict_routes_change(struct agent_group *group, const json_t *body, struct response *response)

@@ -26,6 +26,8 @@ static const struct wording {
     {"none", "", "backup", "this member has no store, or a backup is in progress", NOTHING, ""},
     {"none", "", NULL, "no such node is known (see actorctl strict status)", NOTHING, ""},
     {"exists", "", "create", "the group already has a cluster", NOTHING, ""},
+    {"exists", "", "remove", "the node is no member of the cluster", NOTHING, ""},
+    {"exists", "", "leave", "the node is no member of the cluster", NOTHING, ""},
     {"exists", "", NULL, "the node already has that role", NOTHING, ""},
     {"bad", "", NULL, "the last voter cannot leave or be demoted", NOTHING, ""},
     {"full", "", NULL, "the cluster already has the maximum number of members or voters", NOTHING,
