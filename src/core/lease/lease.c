@@ -672,14 +672,11 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
         bool is_forced_out = is_claim && m->lease.forced && m->epoch >= lease->first_epoch;
         if (is_forced_out) {
             handle_forced_claim(e, m, fx);
-        } else if (is_heartbeat && e->ballots.is_solo) {
+        } else if (is_heartbeat && (e->ballots.is_solo || support_shows_successor(e, m))) {
             emit_note(fx, NOTE_OTHER_LEADER, m->node);
             yield(e, UNTAG_HANDOVER, m->node, fx);
         } else if (is_heartbeat && m->epoch >= lease->epoch && !is_stale) {
             handle_rival(e, sender, m, fx);
-        } else if (is_heartbeat && support_shows_successor(e, m)) {
-            emit_note(fx, NOTE_OTHER_LEADER, m->node);
-            yield(e, UNTAG_HANDOVER, m->node, fx);
         } else if (m->type == MESSAGE_RELEASE) {
             handle_release(e, sender, m, fx);
         } else if (is_heartbeat || is_claim) {

@@ -137,8 +137,8 @@ bool support_exceeds(const struct engine *e, node_id rival, const struct message
 
 bool support_shows_successor(const struct engine *e, const struct message *heartbeat)
 {
-    // An older leader has not replaced this one.
-    if (heartbeat->epoch <= e->lease.first_epoch) {
+    // An older leader has not replaced this one, and support decides about a higher epoch.
+    if (heartbeat->epoch <= e->lease.first_epoch || heartbeat->epoch >= e->lease.epoch) {
         return false;
     }
     // Under voting the votes decide, and a passive leader displaces none.

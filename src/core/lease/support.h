@@ -23,8 +23,7 @@ void support_describe(const struct engine *e, struct message *heartbeat);
 // Whether this leader has more support than `rival`, the sender of `heartbeat`.
 bool support_exceeds(const struct engine *e, node_id rival, const struct message *heartbeat);
 
-// Whether the sender of `heartbeat`, whose epoch is below this leader's, has succeeded this leader
-// and cannot receive its messages.
+// Whether the sender of `heartbeat` has succeeded this leader, and has not received its new epoch.
 bool support_shows_successor(const struct engine *e, const struct message *heartbeat);
 
 #endif
