@@ -17,7 +17,7 @@ enum { PEERS_MAX = 4096 };
 //   text         its announcement, unparsed: 4 KiB of JSON may take 66 KiB as Jansson values
 //   incarnation  from the announcement
 //   keepalive    from the announcement, in seconds; 0: unknown
-//   kind         an enum peer_kind, from the announcement
+//   agent        whether the announcement is an agent's; absent if that is unknown
 //   link         the link's outage count (`downs`) when the node was last reported; or IN_DOUBT
 //                (the node may be gone), or FROM_PACKET (the node announced itself in a packet)
 //   duplicate    another process with this name was reported, and never reported as gone
@@ -26,7 +26,7 @@ enum { PEERS_MAX = 4096 };
 #define TEXT_KEY "text"
 #define INCARNATION_KEY "incarnation"
 #define KEEPALIVE_KEY "keepalive"
-#define KIND_KEY "kind"
+#define AGENT_KEY "agent"
 #define LINK_KEY "link"
 #define DUPLICATE_KEY "duplicate"
 #define CONFIRMED_KEY "confirmed"
@@ -173,18 +173,21 @@ uint16_t peers_keepalive_s(const struct peers *peers, const char *node)
 
 // A transport may cut an announcement short. `tags` follows `agent`, and so shows that none was
 // cut.
-static int kind_of(const json_t *about)
+static json_t *agent_flag_of(const json_t *about)
 {
     if (json_is_true(json_object_get(about, "agent"))) {
-        return PEER_AGENT;
+        return json_true();
     }
-    return json_object_get(about, "tags") != NULL ? PEER_PROGRAM : PEER_UNKNOWN;
+    return json_object_get(about, "tags") != NULL ? json_false() : NULL;
 }
 
 enum peer_kind peers_kind(const struct peers *peers, const char *node)
 {
-    return (enum peer_kind)json_integer_value(
-        json_object_get(trusted_entry(peers, node), KIND_KEY));
+    const json_t *flag = json_object_get(trusted_entry(peers, node), AGENT_KEY);
+    if (flag == NULL) {
+        return PEER_UNKNOWN;
+    }
+    return json_is_true(flag) ? PEER_AGENT : PEER_PROGRAM;
 }
 
 static bool lists_group(const json_t *about, const char *group)
@@ -370,12 +373,12 @@ static json_t *store(struct peers *peers, const char *name, const char *text)
                        incarnation_of(old) == incarnation_of(about);
     peers->has_unconfirmed |= !confirmed;
     json_object_set_new(peers->known, name,
-                        json_pack("{s:s, s:I, s:I, s:b, s:b, s:b, s:i, s:i}", TEXT_KEY, text,
+                        json_pack("{s:s, s:I, s:I, s:b, s:b, s:b, s:i, s:o*}", TEXT_KEY, text,
                                   INCARNATION_KEY, (json_int_t)incarnation_of(about), LINK_KEY,
                                   (json_int_t)peers->downs, DUPLICATE_KEY,
                                   is_duplicate(peers, old, about), CONFIRMED_KEY, confirmed,
                                   EXPIRED_KEY, has_expired, KEEPALIVE_KEY, keepalive_of(about),
-                                  KIND_KEY, kind_of(about)));
+                                  AGENT_KEY, agent_flag_of(about)));
     if (is_new && trusted_entry(peers, name) == json_object_get(peers->known, name)) {
         peers->ops->changed(peers->context, name);
     }
@@ -468,10 +471,10 @@ static void store_sealed(struct peers *peers, const char *name, const char *text
         bool is_new = differs(trusted_entry(peers, name), about);
         evict_if_full(&peers->sealed, name);
         json_object_set_new(peers->sealed, name,
-                            json_pack("{s:s, s:I, s:I, s:i, s:i}", TEXT_KEY, text, INCARNATION_KEY,
+                            json_pack("{s:s, s:I, s:I, s:i, s:o*}", TEXT_KEY, text, INCARNATION_KEY,
                                       (json_int_t)incarnation_of(about), SERIAL_KEY, serial,
-                                      KEEPALIVE_KEY, keepalive_of(about), KIND_KEY,
-                                      kind_of(about)));
+                                      KEEPALIVE_KEY, keepalive_of(about), AGENT_KEY,
+                                      agent_flag_of(about)));
         if (is_new) {
             peers->ops->changed(peers->context, name);
         }
