@@ -537,7 +537,8 @@ TEST(what_is_done_to_nodes_is_traced)
     }
     ck_last_lines(trace, "0.000000 a * started\n0.000000 a * killed\n0.000000 a * frozen\n"
                          "0.000000 a * thawed\n0.000000 a * cut off\n0.000000 a * back\n"
-                         "0.000000 a * deaf\n0.000000 a * hears\n0.000000 a * parted\n"
+                         "0.000000 a * deaf\n0.000000 a * hears\n0.000000 a * unheard\n"
+                         "0.000000 a * heard\n0.000000 a * parted\n"
                          "0.000000 a * link up\n0.000000 a * link down\n0.000000 a * island 3\n"
                          "0.000000 a * value\n0.000000 a * enabled\n0.000000 a * disabled\n"
                          "0.000000 a * parameters\n0.000000 a * gives\n"

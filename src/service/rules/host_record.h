@@ -88,13 +88,13 @@ struct host_record {
     // From the membership. The verdict sets these in its copy; for the placer, the library applies
     // them, by refusing the hand-over.
     enum host_presence presence;
+    struct candidacy candidacy;
     bool is_observer;   // it is configured never to lead, or is passive
     bool is_passive;    // it leaves the role to members with work
     bool is_unready;    // it is disabled or unhealthy, or its value is null
     bool is_unheard;    // the transport reports it as present, but it has sent nothing
     bool is_unknown;    // it may have lost its record, because the group is too large
     bool wants_service; // it has, had or is configured to have a runner
-    struct candidacy candidacy;
     // The name, and what follows from its `orders:` messages, outlast its membership.
     char name[65];
     bool serves;    // it could start the service, so it must store each order
