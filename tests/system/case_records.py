@@ -162,7 +162,7 @@ def stale_records_are_deleted(world: World) -> None:
     tap.publish(TOPIC + "foreign", b'{"groups":[1,"h"]}', retain=True)
     world.node("living", groups=("h2",))
     world.wait("record", 5, lambda: tap.on(TOPIC + "living"))
-    tap.publish(TOPIC + "living", b'{"groups":["g"]}', retain=True)
+    tap.publish(TOPIC + "living", b'{"groups":["g","h2"]}', retain=True)
     world.wait("all records", 5, lambda: len(kept(world)) == 22)
     node = world.node("a")
     world.wait("deletions", 25, lambda: all(not tap.on(TOPIC + name)[-1].payload for name in ghosts))
