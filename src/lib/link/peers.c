@@ -39,7 +39,8 @@ enum { IN_DOUBT = -1, FROM_PACKET = -2 };
 
 // How long to wait for the transport to report a known node again before the node is removed.
 // Applies after a reconnect, and when it is unclear which of two processes with one name has left.
-enum { REPORT_TIMEOUT_MS = 5000 };
+// The timer is shared, but leaves each node in doubt at least the shorter time.
+enum { REPORT_TIMEOUT_MS = 5000, REPORT_TIMEOUT_MIN_MS = 1000 };
 
 // --- This node's metadata ----------------------------------------------------------------------
 
@@ -291,6 +292,7 @@ void peers_remove_unreported(struct peers *peers)
 {
     char name[NAME_MAX_BYTES + 1];
     const char *unreported;
+    peers->doubted[0] = '\0';
     forget_unwatched(peers);
     while ((unreported = find_unreported(peers)) != NULL) {
         snprintf(name, sizeof name, "%s", unreported); // copy: remove_peer() frees the key
@@ -311,13 +313,20 @@ static void remove_or_doubt(struct peers *peers, const char *name)
 {
     json_t *known = json_object_get(peers->known, name);
     json_object_del(peers->asked, name);
-    if (!json_is_true(json_object_get(known, DUPLICATE_KEY)) || is_kept(peers, known)) {
+    // A process that has cleared its record may still be followed by its will.
+    bool is_repeated = known != NULL && strcmp(name, peers->doubted) == 0;
+    bool is_ambiguous = is_repeated || json_is_true(json_object_get(known, DUPLICATE_KEY));
+    if (!is_ambiguous || is_kept(peers, known)) {
         remove_peer(peers, name);
         return;
     }
+
+    snprintf(peers->doubted, sizeof peers->doubted, "%s", name);
     json_object_set_new(known, LINK_KEY, json_integer(IN_DOUBT));
     if (!uv_is_active((uv_handle_t *)&peers->timer)) {
         uv_timer_start(&peers->timer, on_report_timeout, REPORT_TIMEOUT_MS, 0);
+    } else if (uv_timer_get_due_in(&peers->timer) < REPORT_TIMEOUT_MIN_MS) {
+        uv_timer_start(&peers->timer, on_report_timeout, REPORT_TIMEOUT_MIN_MS, 0);
     }
 }
 

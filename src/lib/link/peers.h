@@ -54,11 +54,12 @@ struct peers {
     bool needs_confirmation; // a node counts as present only after its first packet has arrived
     bool is_checked;         // the groups ask a node whose record is in doubt (rule H4)
     bool has_unconfirmed;    // some node was reported present, but may have sent no packet yet
-    struct json_t *known;    // one entry for each node, by name
-    struct json_t *sealed;   // the metadata from encrypted packets, by name
-    struct json_t *asked;    // the names of the nodes whose next announcement answers a question
-    uint64_t serial;         // counts the changes of `announced`
-    uint64_t downs;          // how often the link has gone down
+    char doubted[NAME_MAX_BYTES + 1]; // the last node put in doubt, until `timer` expires
+    struct json_t *known;             // one entry for each node, by name
+    struct json_t *sealed;            // the metadata from encrypted packets, by name
+    struct json_t *asked; // the names of the nodes whose next announcement answers a question
+    uint64_t serial;      // counts the changes of `announced`
+    uint64_t downs;       // how often the link has gone down
     uv_timer_t timer;
     char *announced; // this node's last announcement
     struct local_address_watcher addresses;
