@@ -343,9 +343,9 @@ static void add_to_series(struct outage_groups *g, struct item *item)
     name->last_in_series = item;
 }
 
-// Flapping names often fail together by chance, and a router takes the same names each time that
-// it fails. A trial grouping by time tells the two apart: an outage is a flap if its series has
-// more outages than its group has names.
+// The outages of unrelated flapping names often overlap, and so do those of all names behind a
+// failing router. A trial grouping by time tells the two apart: an outage is a flap if its series
+// has more outages than its group has names.
 static void mark_flaps(struct outage_groups *g, struct item **items, size_t count)
 {
     const struct buffer real_groups = g->groups;

@@ -19,11 +19,11 @@ struct role_requests {
     struct preference preference; // as configured
     bool awaits_request;          // a minimal node, which is `never` until it asks
     bool is_non_voter;
-    _Atomic int64_t
-        longest_ns;        // the longest time for which the program has asked for the steady role
+    // The longest time for which the program has asked for the steady role.
+    _Atomic int64_t longest_ns;
     bool has_refused_time; // the warning that this time never fits has been logged
-    // The start of a program that has set a lease, until it is warned that it has not asked; else
-    // 0.
+    // When the program started. 0 if it has set no lease, or has already been warned that it has
+    // not asked for the steady role.
     int64_t started_ns;
 };
 

@@ -138,7 +138,7 @@ struct alert_sender {
     int64_t blind_ns;   // when this agent last became blind
     // This agent has reported that blindness, and no ordinary message has followed.
     bool has_sent_blind;
-    bool has_failed_blind; // this agent has tried in vain to report that blindness
+    bool has_failed_blind; // this agent's alarm about that blindness was not delivered
     // This plain member stays blind, because a member has been unheard since the loss of hearing.
     bool awaits_members;
     // The length of the last blindness whose alarm was not delivered, which the next ordinary

@@ -128,7 +128,8 @@ enum member_input_type {
     // A leave from the engine; fields: name, reason. A second one with NAME_LEFT corrects the
     // reason, if the member's own `left` arrives late.
     MEMBER_INPUT_LEAVE,
-    MEMBER_INPUT_STATUS, // when a member was last heard; fields: name, heard_ns to is_in_doubt
+    // When a member was last heard; fields: name, heard_ns, back_by_ns, is_in_doubt.
+    MEMBER_INPUT_STATUS,
     MEMBER_INPUT_PRESENCE_RECORD, // the broker has a presence record; field: name
     MEMBER_INPUT_STATION, // the name is a station's, and has no events as a member; field: name
     MEMBER_INPUT_FORGET,  // all agents forget the name, if it is offline; field: name
