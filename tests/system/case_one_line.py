@@ -268,6 +268,17 @@ def line_stops_while_it_waits(world: World) -> None:
     line.expect(0)
 
 
+@case(seconds=20, timing=DEFAULTS)
+def line_stops_a_suspended_runner(world: World) -> None:
+    """SIGTERM ends a standby whose actorctl is suspended."""
+    _, standby = Job(world).pair()
+    standby.signal(signal.SIGSTOP, "actorctl")
+    (runner,) = (pid for pid, name in standby.processes().items() if name == "actorctl")
+    world.wait("its suspension", 2, lambda: ") T " in pathlib.Path(f"/proc/{runner}/stat").read_text())
+    standby.terminate()
+    standby.expect(0)
+
+
 @case(seconds=30, timing=DEFAULTS)
 def line_survives_under_nohup(world: World) -> None:
     """SIGHUP then does nothing to the line, nor to a plain `actorctl run`."""

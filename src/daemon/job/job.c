@@ -16,6 +16,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -196,13 +197,26 @@ int job_take_socket(const char **path)
 
 // --- The end -------------------------------------------------------------------------------------
 
+static bool is_suspended(pid_t child)
+{
+    siginfo_t state = {0};
+    waitid(P_PID, (id_t)child, &state, WSTOPPED | WNOHANG | WNOWAIT);
+    return state.si_pid != 0;
+}
+
 void job_stop(void)
 {
     job.is_stopped = true;
-    if (job.runner != 0) {
-        kill(job.runner, SIGTERM);
+    if (job.runner == 0) {
+        return;
+    }
+
+    // SIGCONT also cancels the stop with which a tracer attaches, and the tracer then waits for
+    // ever. LeakSanitizer attaches one when the runner exits.
+    if (is_suspended(job.runner)) {
         kill(job.runner, SIGCONT);
     }
+    kill(job.runner, SIGTERM);
 }
 
 // The runner kills the command at its second signal. Two of one kind could merge.
@@ -227,16 +241,26 @@ int job_exit_status(const struct agent *agent)
     return job.end.number;
 }
 
+// Whether the runner has ended because the command has ended by itself.
+static bool has_command_ended(const struct agent *agent)
+{
+    if (job.is_stopped) {
+        return false;
+    }
+    if (job.end.end != CHILD_EXITED) {
+        return false;
+    }
+    // A runner that another process has stopped exits with 0 too.
+    return job.end.number != 0 || agent->has_finished_command;
+}
+
 static void on_runner_ended(void *context, const struct child_result *end)
 {
     struct agent *agent = context;
     job.runner = 0;
     job.child = NULL;
     job.end = *end;
-    // A command that this agent has stopped needs no explanation.
-    bool has_own_status = end->number != 0 || agent->has_finished_command;
-    if (end->end == CHILD_EXITED && has_own_status && !job.is_stopped &&
-        agent->settings->log_level >= ACTOR_LOG_NOTICE) {
+    if (has_command_ended(agent) && agent->settings->log_level >= ACTOR_LOG_NOTICE) {
         log_printf(ACTOR_LOG_NOTICE, "the command has ended with status %d -> leaving",
                    end->number);
     }
