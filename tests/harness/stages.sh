@@ -259,8 +259,7 @@ summarize() {
         passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
         [ "$f" -eq 0 ] && continue
         echo "failed in $name:" # repeated here because the end of a long log is read first
-        reasons "$logs/$name.log" | grep --no-group-separator -A1 -E '^not ok |:[EFS]:' | cut -c -200 |
-            sed 's/^/   /'
+        reasons "$logs/$name.log" | cut -c -200 | sed 's/^/   /'
     done
     echo "$passed passed, $failed failed$([ "$skipped" -eq 0 ] || echo ", $skipped skipped")"
     [ "$failed" -eq 0 ]
