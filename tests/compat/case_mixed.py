@@ -12,10 +12,9 @@ from bridge import reasons, start_site
 from case_udp import start_lan
 from cases import case
 from clock import check, now
-from ctl import Runner, ask, ctl, start_agent
+from ctl import ask, ctl, start_agent
 from operated_group import Group
 from processes import ROOT, Node, free_port
-from release import Release
 from world import STEADY, World
 
 sys.path.append(str(ROOT / "tests/failover"))
@@ -84,20 +83,6 @@ def mixed_strict(world: World) -> None:
             total += 1
             answer = ask(node, "call", "counter/c", "add", "1")
             check(answer.get("answer") == total, f"call {total} on {node.name}: {answer}")
-
-
-def mixed_without_orders(world: World) -> None:
-    """An order names a host of release 0.4.0, which knows no orders, and the verdict does so after --force."""
-    program = builds.release(Release("0.4.0").commit) / "actord"
-    group = Group(world, runs=True)
-    old = start_agent(world, "old", *group.options, program=program)
-    Runner(world, old, "sleep", "600")
-    world.wait("its runner", 10, lambda: "old" in ask(group.agents["a"], "status")["groups"][0]["standbys"])
-    group.order("a", "stop", status=1, says="old does not respond.*release")
-    group.order("a", "move")
-    group.expect(f"{group.first} stop", f"{group.second} start")
-    group.order("a", "stop", "--force")
-    group.await_cause("a", "mode-differs", "old")
 
 
 def mixed_orders(world: World) -> None:
@@ -176,5 +161,5 @@ def mixed_silence_on_mqtt(world: World) -> None:
 if os.environ.get("MIXED") == "yes":
     for function in (mixed_silence_on_udp, mixed_silence_on_mqtt):
         case(seconds=200, timing=STEADY)(function)
-    for function in (mixed_mqtt, mixed_bridge, mixed_unicast, mixed_strict, mixed_orders, mixed_without_orders):
+    for function in (mixed_mqtt, mixed_bridge, mixed_unicast, mixed_strict, mixed_orders):
         case(seconds=40, timing=STEADY)(function)

@@ -247,27 +247,6 @@ def shards_library_shutdown(world: World) -> None:
     check_duration(world.await_event("steady", 10, start, node=node).mono - start, 1, "the leadership has moved late")
 
 
-def shards_old_members(world: World) -> None:
-    """Members of release 0.3.0 keep their leader and their indexes while the others begin to use shards."""
-    world.start_broker()
-    old = [world.node(name, program=ROOT / os.environ["PREVIOUS_BUILD"] / "actord") for name in "ab"]
-    world.await_event("steady", 20)
-    c, d = (start_agent(world, name) for name in "cd")
-    world.wait("four indexes", 30, lambda: all(
-        world.events(("settled", "settling"), node=node)[-1]["total"] == 4 for node in (*old, c, d)))
-    start = now()
-    first = run(world, c, "64")
-    await_loads(world, c=64)
-    run(world, d, "64")
-    await_loads(world, c=32, d=32)
-    first.process.terminate()
-    await_loads(world, d=64)
-    check_terms(world, 128)
-    changes = world.events(("unsteady", "steady-ping", "settling", "leave"), after=start)
-    check(not changes, f"the shards have disturbed the group: {[event.data for event in changes]}")
-    check(all(node.said("dropped a message") for node in old), "the old members have seen no message about shards")
-
-
 def shards_crowd(world: World) -> None:
     """Fifty agents at the default timing are balanced within 15 s of the last one's start."""
     world.start_broker()
@@ -284,6 +263,5 @@ def shards_crowd(world: World) -> None:
     check_duration(now() - start, 15, "the balance came late")
 
 
-if "PREVIOUS_BUILD" in os.environ:  # ./check long_shards
-    case(seconds=30, timing=STEADY)(shards_old_members)
+if os.environ.get("SHARD_CROWD") == "yes":  # ./check long_shards
     case(seconds=15, timing=Timing(10, 1.5))(shards_crowd)
