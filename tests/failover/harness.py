@@ -1,5 +1,26 @@
 # SPDX-License-Identifier: MIT
-"""Chooses the cells, runs their trials side by side, and prints the verdicts."""
+"""Measures failover as the user's job sees it: the time on two hosts, and the time on none.
+
+Hosts are network namespaces, each with actord at its defaults and `actorctl run` or hooks. A cell is
+ROW/SIZE/FAULT. It passes if the overlap is 0 and the outage is within the bound that
+`actord --check` prints. A trial is rerun, once, only if a measured stall of the machine explains its miss.
+
+modes:
+  sample   seventeen cells, in under a minute
+  all      every cell once, and a rolling upgrade from the previous release and back
+  long     12 trials of every cell, keepalived, the floating address, packet rates, 10 minutes of packet loss, targets
+  voting   12 trials of each fault of a group with voters
+  predict  200 episodes with latent defects: an ok verdict must come true, and a sound group must be ok
+  commands 200 episodes of random orders and faults: each exit status and last line must be true
+  soak     30 minutes of reloads, broker restarts and restarts of members; with voters, of random faults together
+  shards   five hosts with 64 shards through joins, leaves, kills, freezes, stalls and failing checks
+  ends     500 ends of the role beside 4 busy loops and 3,000 idle processes; no job may outlive `until`
+  mutants  links copies with a planted fault (builds.py), each of which must fail; slow ones only with -k
+
+environment:
+  BUILD      the directory with actord and actorctl (build)
+  FIRST_SEED  of the episodes (0)
+  SOAK_SECONDS  the length of a soak (1800)"""
 
 import argparse
 import concurrent.futures
@@ -172,8 +193,8 @@ def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
     return passed
 
 
-def main(description: str) -> int:
-    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     modes = ("sample", "all", "long", "voting", "predict", "commands", "soak", "shards", "ends", "mutants")
     parser.add_argument("mode", nargs="?", default="sample", choices=modes)
     parser.add_argument("-k", default="", metavar="REGEX", help="only these names")

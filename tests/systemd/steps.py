@@ -1,5 +1,30 @@
 # SPDX-License-Identifier: MIT
-"""The steps of the systemd stage, in their order."""
+"""Boots three guests with systemd-nspawn, and uses actord as an operator does. Each part gets fresh guests:
+
+  tutorial  builds the Debian package, and types doc/failover/tutorial.md and the broker's recipe
+  operating upgrades a running voting pair of release 0.8.0 as NEWS says, and types doc/failover/operating.md
+  upgrade   upgrades a `minimal` group, a pair and a fleet of release 0.8.0 under its ACL, and watches events and alerts
+  package   upgrades the tutorial's set-up of release 0.3.0, types a key rotation, and tests the units and scripts
+  services  runs a `service` section with nginx through faults, upgrades and reboots
+  database  runs PostgreSQL on a Filesystem resource through a hand-over, reloads, an upgrade and a reboot
+  notification  delivers an incident by webhook and mail, after an outage of the servers and a power cut
+  beacons   types the beacons of README.md, and doc/beacons.md
+  line      runs the one line of doc/election.md as a user's unit, through a stop, a crash and a reboot
+  fleet     types doc/fleet.md and doc/production.md: two agents, three kinds of station, a subscriber and the alerts
+  members   starts, stops and kills an agent, a C program and an asyncactor node, and reads the event topic; this
+            needs a build, and the environments of `./check interop`
+  readme    types the commands of README.md in a clone, which builds from source and runs the quick tests
+  core      installs the core from source on a system without the other parts' libraries, and types README.md
+
+The steps build on each other, so the first failure ends the run. Needs root on a Debian host; the guests get
+the host's release. The package and the clone hold the tracked files of the work tree.
+
+environment:
+  KEEP      a directory that keeps the guests' system and the builds, which makes the next run faster.
+            Runs of different parts may share it, also at the same time.
+  ROUNDS    how often `members` stops and kills each member (10)
+  RELEASE   a folder that ./release has filled, whose package is used instead of a new one
+  SUITE     the guests' Debian release, such as trixie, if the package in RELEASE is not for the host's"""
 
 import argparse
 import contextlib
@@ -533,8 +558,8 @@ def run_part(keep: pathlib.Path, part: str) -> bool:
     return True
 
 
-def main(description: str) -> int:
-    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("part", nargs="?", choices=PARTS, help="run only this part")
     part = parser.parse_args().part
     try:
