@@ -62,7 +62,7 @@ def shards_worker_fails(world: World) -> None:
     """An exception of a worker ends run_shards(). The key function gives the published results."""
     one = program(world, "one", f"import time; NAME = 'one'\n{WORKERS}")
     one.expect_error("actor.run_shards(3, lambda shard: 1 / shard.number and shard.sleep())", "ZeroDivisionError")
-    for line in (ROOT / "tests/vectors/shard-keys.txt").read_text().splitlines():
+    for line in (ROOT / "tests/unit/vectors/shard-keys.txt").read_text().splitlines():
         if not line.startswith("#"):
             key, *shards = line.split()
             one.expect(f"[shard_of({key.lstrip('-')!r}, count) for count in (3, 64, 1024)]", list(map(int, shards)))

@@ -153,7 +153,7 @@ def shards_refused(world: World) -> None:
                                  (("shards",), 1, "uses no shards")):
         done = ctl(node, *words)
         check(done.returncode == status and cause in done.stderr, f"{words}: {done.returncode} {done.stderr}")
-    vectors = [line.split() for line in (ROOT / "tests/vectors/shard-keys.txt").read_text().splitlines()[2:]]
+    vectors = [line.split() for line in (ROOT / "tests/unit/vectors/shard-keys.txt").read_text().splitlines()[2:]]
     found = ctl(node, "shard-of", "1024", *(vector[0].lstrip("-") for vector in vectors)).stdout.split()
     check(found == [vector[3] for vector in vectors], f"shard-of prints {found}")
 
