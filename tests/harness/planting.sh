@@ -35,8 +35,9 @@ matches=0
 
 # target_of NAME: the Makefile's name of the test program whose main file is NAME.c.
 target_of() {
-    local sources=(tests/*/"$1.c")
-    echo "${sources[0]%.c}"
+    local source
+    source=$(find tests -name "$1.c" -print -quit)
+    echo "${source%.c}"
 }
 
 # build_programs NAME...: makes those test programs available as $scratch/NAME.

@@ -237,9 +237,9 @@ def demo_strict(world: World) -> None:
 
 def tests() -> set[str]:
     """The names of all tests."""
-    names = {path.stem for path in (ROOT / "tests/raft/schedules").iterdir()}
+    names = {path.stem for path in (ROOT / "tests/sim/raft/schedules").iterdir()}
     names |= {path.stem for path in (ROOT / "tests/fuzz").glob("*.c")}
-    for source in (ROOT / "tests").glob("*/test_*.c"):
+    for source in (ROOT / "tests").rglob("test_*.c"):
         names |= set(re.findall(r"^TEST\(\s*(\w+)", source.read_text(), re.MULTILINE))
     for source in (ROOT / "tests/system").glob("case_*.py"):
         names |= set(re.findall(r"^def (\w+)\(world", source.read_text(), re.MULTILINE))

@@ -16,7 +16,7 @@ TOKEN = re.compile(rf"{STRING}|'(?:[^'\\]|\\.)'|\w+|.", re.DOTALL)
 FENCED_BLOCK = re.compile(r"^```.*?^```$", re.DOTALL | re.MULTILINE)
 MANUAL = ("README.md", "doc/protocol/*.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "doc/*.md", "doc/failover/*.md",
           "doc/optional/*.md")
-PAGES = (*MANUAL, "bindings/*/*.md", "tests/*/*.md")
+PAGES = (*MANUAL, "bindings/*/*.md", "tests/*/**/*.md")
 MAN_PAGES = ("doc/man/*.[1-8]", "doc/man/*.[1-8].in")
 
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Runs a schedule of faults and requests for a Raft cluster (tests/raft/schedules). Reports unmet
+// Runs a schedule of faults and requests for a Raft cluster (tests/sim/raft/schedules). Reports unmet
 // expectations and violated invariants.
 //
 //   cluster_play [-t] FILE      -t: prints a trace
@@ -21,7 +21,7 @@
 //   expect leader N|tagged N|nobody tagged|done COUNT|seen COUNT|applied N INDEX
 //   expect term N TERM|voters N ID...|refused|taken|behind N|level N (lacks data or not)
 //   expect follows N ID (the leader that N names; 0: none)
-#include "raft/cluster_referee.h"
+#include "cluster_referee.h"
 #include "sim/script/lexer.h"
 
 #include <inttypes.h>

@@ -12,7 +12,7 @@
 // the worlds also have operators' and disks' faults: differing election timeouts, and slow, hung,
 // damaged and rolled-back disks.
 #include "base/util/time_units.h"
-#include "raft/cluster_referee.h"
+#include "cluster_referee.h"
 
 #include <inttypes.h>
 #include <stdio.h>
