@@ -17,7 +17,7 @@ from operated_group import Group
 from processes import ROOT, Node, free_port
 from world import STEADY, World
 
-sys.path.append(str(ROOT / "tests/failover"))
+sys.path.append(str(ROOT / "tests/system/failover"))
 import builds
 
 

@@ -106,9 +106,9 @@ def record_events(world: World, release: Release) -> None:
 
 
 def record_python(world: World, release: Release) -> None:
-    done = execute(PYTHON, HERE.parent / "bindings/print_api.py", cwd=world.dir)
+    done = execute(PYTHON, HERE.parent / "system/bindings/print_api.py", cwd=world.dir)
     check(done.returncode == 0, done.stderr)
-    write(release, "python.txt", "What tests/bindings/print_api.py printed.", done.stdout.splitlines())
+    write(release, "python.txt", "What tests/system/bindings/print_api.py printed.", done.stdout.splitlines())
 
 
 def record_programs(_world: World, release: Release) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Voting with real agents and a real witness (rules U1 to U9). tests/failover has the faults of a network."""
+"""Voting with real agents and a real witness (rules U1 to U9). tests/system/failover has the faults of a network."""
 import itertools
 import os
 import pathlib

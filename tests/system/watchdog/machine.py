@@ -95,7 +95,7 @@ def build_image(world: World, files: dict[str, str]) -> None:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
         path.chmod(0o755 if text.startswith("#!") else 0o644)
-    shell(PACK, world.dir / "tree", ACTORD.parent, KERNEL, ROOT / "tests/watchdog/writer.c")
+    shell(PACK, world.dir / "tree", ACTORD.parent, KERNEL, ROOT / "tests/system/watchdog/writer.c")
     (world.dir / "disk").write_bytes(bytes(1 << 20))
 
 
