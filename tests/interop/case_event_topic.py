@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """An agent, a C program and a Python node come and go, and the event topic and the C callbacks report each change.
-tests/systemd runs the long form, with the agent under systemd."""
+tests/install/systemd runs the long form, with the agent under systemd."""
 
 import itertools
 import json

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Runs the code blocks of doc/roles.md, election.md, services.md, transports.md and security.md.
 
-tests/systemd and tests/installation/package run the blocks that need systemd or a fresh system."""
+tests/install/systemd and tests/install/package run the blocks that need systemd or a fresh system."""
 
 import os
 import pathlib

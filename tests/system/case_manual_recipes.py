@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Runs doc/failover/recipes.md and the keepalived example of doc/migrating.md on two hosts.
 
-tests/containers runs the container's recipe, and tests/systemd the broker's."""
+tests/install/containers runs the container's recipe, and tests/install/systemd the broker's."""
 
 import os
 import shutil

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """`actorctl serve` and the `service` section, with addresses, OCF agents, a command and checks.
 
-tests/systemd/services.py covers units, and tests/containers covers containers."""
+tests/install/systemd/services.py covers units, and tests/install/containers covers containers."""
 
 import contextlib
 import fcntl

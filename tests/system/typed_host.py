@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """A host of the manual, as a directory: its commands run as printed, apart from paths, addresses and owners.
-`systemctl` does nothing, so the test starts the daemons. tests/systemd has real units and users."""
+`systemctl` does nothing, so the test starts the daemons. tests/install/systemd has real units and users."""
 
 import contextlib
 import os

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A replacement for the subset of libcbor that src/core/wire uses, for targets without libcbor. Put
-// this directory first on the include path to use it. tests/installation/firmware runs the codec
+// this directory first on the include path to use it. tests/install/firmware runs the codec
 // tests against this header too.
 #ifndef CORE_FIRMWARE_CBOR_H
 #define CORE_FIRMWARE_CBOR_H
