@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The engine's state. Each part is written only by the file named in its PART() marker; all other
-// files only read it. tests/structure/parts checks this by compiling each file with the other parts
+// files only read it. tests/lint/parts checks this by compiling each file with the other parts
 // const.
 #ifndef CORE_BASE_ENGINE_STATE_H
 #define CORE_BASE_ENGINE_STATE_H

@@ -31,7 +31,7 @@ enum { MISSES_MAX = 2 };
 
 enum { VIEWLESS_MAX = 3 };
 
-// PART(FILE) marks fields that only FILE.c may write. tests/structure/parts enforces this by
+// PART(FILE) marks fields that only FILE.c may write. tests/lint/parts enforces this by
 // defining the macro as const for all other files.
 #ifndef PART
 #define PART(file)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The internal state of one Raft member. In struct raft, each field is marked PART(name): only
-// name.c may modify that field, while any file may read it. The script tests/structure/parts checks
+// name.c may modify that field, while any file may read it. The script tests/lint/parts checks
 // this.
 #ifndef RAFT_RAFT_STATE_H
 #define RAFT_RAFT_STATE_H
