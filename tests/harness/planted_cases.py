@@ -9,7 +9,6 @@ import sys
 
 sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "system"))
 
 import runner
 from cases import case

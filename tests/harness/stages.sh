@@ -9,7 +9,7 @@
 
 stage_names=()
 declare -A tier_of lane_of builds_of title_of
-inconclusive_max=3 # in one run, as in tests/system/clock.py
+inconclusive_max=3 # in one run, as in tests/harness/clock.py
 allowed_skips=tests/harness/allowed_skips.txt
 
 # stage TIER LANE BUILDS NAME TITLE: BUILDS are those that the stage needs, separated by commas, or "-".

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// After a change, tests/system/family_table.py prints the table for doc/devices.md, which also has
+// After a change, tests/harness/family_table.py prints the table for doc/devices.md, which also has
 // the sources.
 #include "watch_families.h"
 
