@@ -5,10 +5,10 @@ import json
 import os
 
 import api
-from case_mixed import previous_actord
 from cases import case
 from clock import check
 from fleet_emulator import Fleet
+from previous import previous_actord
 from subscriber import Subscriber, read_state, stored_agent
 from world import TOLERANT
 

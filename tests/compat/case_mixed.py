@@ -3,7 +3,6 @@
 cases exist only with MIXED=yes."""
 
 import os
-import pathlib
 import sys
 from functools import partial
 
@@ -14,15 +13,11 @@ from cases import case
 from clock import check, now
 from ctl import ask, ctl, start_agent
 from operated_group import Group
+from previous import previous_actord
 from processes import ROOT, Node, free_port
 from world import STEADY, World
 
 sys.path.append(str(ROOT / "tests/system/failover"))
-import builds
-
-
-def previous_actord() -> pathlib.Path:
-    return builds.release(builds.PREVIOUS_RELEASE) / "actord"
 
 
 def await_agreement(world: World, nodes: list[Node], leader: Node) -> None:

@@ -4,9 +4,9 @@
 import json
 import os
 
-from case_mixed import previous_actord
 from cases import case
 from clock import check
+from previous import previous_actord
 from processes import ACTORD
 from subscriber import Subscriber, stored_agent
 from webhook_server import Webhook

@@ -5,9 +5,9 @@ import os
 import subprocess
 import sys
 
-from case_mixed import previous_actord
 from cases import case
 from clock import check, now, wait_until
+from previous import previous_actord
 from processes import ACTORD, ROOT, Node
 from proxy import Proxy
 from world import DEFAULTS, World

@@ -4,8 +4,8 @@
 import os
 
 import api
-from case_mixed import previous_actord
 from cases import case
+from previous import previous_actord
 from processes import ACTORD
 from subscriber import Subscriber, stored_agent
 from world import TOLERANT

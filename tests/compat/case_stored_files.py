@@ -12,13 +12,13 @@ import shutil
 from typing import Any
 
 import api
-from case_stored import administer, await_ready, check_same, reserve_cluster, start_member
 from cases import case
 from clock import Skip, check
 from ctl import ask, ctl, start_agent
 from processes import Node, free_port
 from release import HERE, Release, execute, for_releases_with
 from site_of_hosts import COMMAND, Site
+from stored_cluster import administer, await_ready, check_same, reserve_cluster, start_member
 from world import Timing, World
 
 CONTENTS = "stored/contents.json"

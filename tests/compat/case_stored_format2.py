@@ -3,13 +3,12 @@
 
 import gzip
 
-from case_stored import (
-    MEMBERS, administer, await_ready, check_calls, check_same, check_values, reserve_cluster, start_member,
-)
 from cases import case
 from ctl import ask
 from processes import Node
 from release import Release
+from stored_cluster import (MEMBERS, administer, await_ready, check_calls, check_same, check_values, reserve_cluster,
+                            start_member)
 from world import World
 
 RELEASE = Release("0.3.0")

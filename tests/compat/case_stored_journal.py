@@ -8,10 +8,10 @@ import tarfile
 import api
 from case_alerts import await_names, read_log
 from case_station_register import report
-from case_stored import check_same
 from cases import case
 from clock import check
 from release import fields, for_releases_with
+from stored_cluster import check_same
 from subscriber import Subscriber, read_state, stored_agent
 from world import TOLERANT
 

@@ -6,10 +6,10 @@ import shutil
 
 from case_mutes import await_muted, run
 from case_station_register import report
-from case_stored import check_same
 from cases import case
 from ctl import ask
 from release import for_releases_with
+from stored_cluster import check_same
 from subscriber import Subscriber, stored_agent
 from world import TOLERANT
 

@@ -5,11 +5,11 @@ import json
 import shutil
 
 import api
-from case_stored import check_same
 from cases import case
 from ctl import start_agent
 from operated_group import Group
 from release import for_releases_with
+from stored_cluster import check_same
 from subscriber import Subscriber, read_state, stored_agent
 from world import STEADY, TOLERANT
 

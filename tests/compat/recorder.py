@@ -21,7 +21,6 @@ import case_programs
 import case_units
 import manual
 import unit_files
-from case_stored import administer, await_ready, start_member
 from case_stored_files import CONTENTS, MEMBERS, PEER_IP, PEER_NAME, start_unicast, store_records
 from case_stored_journal import store_journal
 from case_stored_mutes import store_mutes
@@ -30,6 +29,7 @@ from clock import check
 from ctl import ask, ctl, start_agent
 from processes import ACTORD, free_port
 from release import HERE, LIBRARY, LINK_FLAGS, RELEASES, SOURCE, Release, compile_c, execute, fields, outcome
+from stored_cluster import administer, await_ready, start_member
 from world import TURN, World, side_by_side
 
 T = TypeVar("T")

@@ -7,14 +7,14 @@ import select
 import shutil
 import socket
 import sqlite3
-from typing import Any
 
-from case_strict import ELECTION, KEY, LONG_ELECTION, add, await_ready, leader, members
+from case_strict import ELECTION, KEY, LONG_ELECTION, add, leader, members
 from cases import case
 from clock import check, now
-from ctl import ask, ctl, start_agent
+from ctl import ctl, start_agent
 from lan import Lan
 from processes import ROOT, Node, free_port
+from strict_cluster import await_one_cluster, copy_store, delete_store, roles, status
 from world import World
 
 STARTS = int(os.environ.get("STARTS", "1"))
@@ -32,26 +32,6 @@ NO_TCP_OVER_IPV4 = """
 """
 
 
-def status(node: Node) -> Any:
-    return ask(node, "strict", "status")
-
-
-def roles(node: Node) -> list[tuple[str, str]]:
-    return sorted((member["name"], member["role"]) for member in status(node)["members"])
-
-
-def await_one_cluster(world: World, nodes: list[Node]) -> None:
-    await_ready(world, nodes)
-    clusters = {status(node)["cluster"] for node in nodes}
-    check(len(clusters) == 1, f"{len(nodes)} nodes have formed the clusters {clusters}")
-    names = sorted(node.name for node in nodes)
-    world.wait(
-        "complete member list on every node",
-        10,
-        lambda: all([name for name, _ in roles(node)] == names for node in nodes),
-    )
-
-
 def start_together(world: World, names: str) -> list[Node]:
     """Unlike members(), does not wait for one agent before starting the next."""
     nodes = []
@@ -61,16 +41,6 @@ def start_together(world: World, names: str) -> list[Node]:
         nodes.append(world.node(name, *options))
         nodes[-1].socket = api
     return nodes
-
-
-def copy_store(world: World, source: str, target: str) -> None:
-    for path in world.dir.glob(f"{source}.db*"):
-        shutil.copy(path, path.with_name(target + path.name[len(source) :]))
-
-
-def delete_store(world: World, name: str) -> None:
-    for path in world.dir.glob(f"{name}.db*"):
-        path.unlink()
 
 
 @case(seconds=4 * STARTS)

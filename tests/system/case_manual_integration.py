@@ -12,7 +12,6 @@ import subprocess
 
 import bloc
 import manual
-from case_cluster import await_one_cluster, delete_store, roles, status
 from case_directory import look_up
 from case_redis import start_redis
 from case_strict import await_ready
@@ -21,6 +20,7 @@ from clock import Skip, check, deadline
 from ctl import ACTORCTL, ask, await_socket, ctl, require_ctl, start_agent
 from http_servers import Server
 from processes import ACTORD, Node, free_port
+from strict_cluster import await_one_cluster, delete_store, roles, status
 from world import World
 
 BROKER = "mqtt://broker.example"

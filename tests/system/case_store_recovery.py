@@ -7,12 +7,12 @@ import stat
 from typing import Any
 
 import api
-from case_cluster import copy_store, delete_store, roles, status
 from case_strict import add, await_ready, call, members
 from cases import case
 from clock import check
 from ctl import ask, await_socket, ctl
 from processes import ACTORD, Node
+from strict_cluster import copy_store, delete_store, roles, status
 from world import World
 
 

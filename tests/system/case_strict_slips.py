@@ -6,7 +6,6 @@ import math
 import subprocess
 
 from case_backup import is_intact, post
-from case_cluster import await_one_cluster, roles, status
 from case_store_recovery import current_leader, damage_marker, settle_members, store_marker
 from case_strict import LONG_ELECTION, add, go_solo, members
 from cases import case
@@ -14,6 +13,7 @@ from clock import check, now, wait_until
 from ctl import ctl
 from processes import Node
 from site_of_hosts import verdict_of
+from strict_cluster import await_one_cluster, roles, status
 from world import World
 
 
