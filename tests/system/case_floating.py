@@ -9,8 +9,9 @@ import subprocess
 
 from case_udp import start_lan
 from cases import ADDRESS_LIFETIME, case
-from clock import Skip, check, deadline, now, wait_until
-from ctl import ACTORCTL, ask, ctl, require_ctl, start_agent
+from clock import check, deadline, now, wait_until
+from ctl import ACTORCTL, ask, ctl, start_agent
+from floating import require_vip
 from lan import Host
 from processes import family_of
 from world import STEADY, Timing, World
@@ -64,15 +65,6 @@ class Site:
     def await_client_at(self, name: str) -> None:
         mac = mac_of(self.hosts[name])
         self.world.wait(f"announcement of {name}", 3, lambda: mac in self.client_entry())
-
-
-def require_vip() -> None:
-    require_ctl()
-    if os.geteuid() != 0:
-        raise Skip("addresses are given by root")
-    probe = subprocess.run([ACTORCTL, "-s", "./none", "vip", "x", "x"], capture_output=True, text=True, check=False)
-    if "libmnl" in probe.stderr:
-        raise Skip("this build has no vip command")
 
 
 def mac_of(host: Host) -> str:

@@ -8,10 +8,10 @@ import time
 
 import api
 from case_clocks import build_shim
-from case_incidents import await_entry, pair, stored
 from cases import case
 from clock import check
 from ctl import ask
+from incident_history import await_entry, pair, stored
 from processes import preloading
 from world import STEADY, Timing, World
 

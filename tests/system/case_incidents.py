@@ -9,37 +9,18 @@ import signal
 import subprocess
 
 import api
-from case_serve import keepers_of
 from case_udp import start_lan
 from cases import case
 from clock import Skip, check, check_duration, now, wait_until
-from ctl import ACTORCTL, Runner, ask, ctl, start_agent
-from http_servers import Server
+from ctl import ACTORCTL, Runner, ask, ctl
+from incident_history import await_entry, pair, server_of, stored
 from processes import Node
 from proxy import Proxy
+from served_pair import keepers_of
 from site_of_hosts import DEFAULTS, DISK, Site
 from world import STEADY, World
 
 STRANGE = "\"it's\" <b>$(id)</b> %s\\\nactord_forged 1\r\n\x1b[2J é"
-
-
-def stored(world: World, name: str, *options: str, under: tuple[str, ...] = ()) -> Node:
-    (world.dir / name).mkdir(exist_ok=True)
-    return start_agent(world, name, *options, prefix=("env", f"STATE_DIRECTORY={world.dir / name}", *under))
-
-
-def await_entry(world: World, node: Node, **fields) -> dict:
-    def find():
-        return next((entry for entry in ask(node, "history") if fields.items() <= entry.items()), None)
-
-    return world.wait(f"{fields} in the history of {node.name}", 30, find)
-
-
-def pair(world: World, *options: str, **how) -> tuple[Node, Node]:
-    """The leader and the standby."""
-    nodes = [stored(world, name, *options, **how) for name in "ab"]
-    standby = world.await_event("steady-ping", 20).node
-    return next(node for node in nodes if node is not standby), standby
 
 
 def ancestor_of_keeper(server: int, depth: int) -> int:
@@ -47,12 +28,6 @@ def ancestor_of_keeper(server: int, depth: int) -> int:
     for _ in range(depth):
         pid = int(pathlib.Path(f"/proc/{pid}/stat").read_text().split()[3])
     return pid
-
-
-def server_of(world: World) -> Server:
-    server = Server(world.changed)
-    world.stack.callback(server.close)
-    return server
 
 
 @case(seconds=15, timing=STEADY)

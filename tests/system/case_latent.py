@@ -10,12 +10,12 @@ import subprocess
 import time
 
 from case_tls import Authority
-from case_voting import PAIR, await_causes, await_roles
 from cases import case
 from clock import Skip, check, now
 from ctl import ctl, start_agent
 from operated_group import Group
 from site_of_hosts import verdict_of
+from voting_pair import PAIR, await_causes, await_roles
 from world import STEADY
 
 DAY = 86400

@@ -10,12 +10,12 @@ import sys
 from collections.abc import Callable
 
 import manual
-from case_floating import require_vip
 from case_manual_operator import Host, await_leader, await_lines
 from case_udp import start_lan
 from cases import case
 from clock import Skip, now
 from ctl import ACTORCTL, ask, await_socket
+from floating import require_vip
 from processes import ACTORD
 from site_of_hosts import verdict_of
 from world import STEADY, World

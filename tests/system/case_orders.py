@@ -9,12 +9,12 @@ import shutil
 import signal
 import subprocess
 
-from case_serve import keepers_of
 from cases import case
 from clock import check
 from ctl import ask, ctl, start_agent
 from operated_group import Group, send_all
 from processes import family_of
+from served_pair import keepers_of
 from world import STEADY, World
 
 REASON = "new \"schema\" <b>&amp;</b> $(id) '%s'\nsecond line \x1b[2J ü"

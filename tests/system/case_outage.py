@@ -3,12 +3,12 @@
 
 from case_input import TOPIC, vers
 from case_links import key_options
-from case_service import await_leader, serve
 from case_strict import KEY, LONG_ELECTION, members
 from case_udp import host_of, start_lan
 from cases import case
 from clock import check, check_duration, check_unless_stalled, now
 from ctl import ask, ctl, start_agent
+from service_group import await_leader, serve
 from world import STEADY, Timing, World
 
 DEFAULTS = Timing(10.0, 1.5)

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: MIT
 """A planned stop is recorded with its own cause, and never as a failure."""
 
-from case_incidents import await_entry
 from cases import case
 from clock import check, now, wait_until
 from ctl import ask, ctl
+from incident_history import await_entry
 from operated_group import Group
 from world import STEADY, World, side_by_side
 

@@ -6,13 +6,13 @@ import signal
 import socket
 
 import api
-from case_service import Service
 from cases import case
 from clock import check, now
 from ctl import ACTORCTL, await_socket
 from http_servers import Server
 from processes import free_port
 from reloading import Agent, quoted, shell
+from service_group import Service
 from world import World
 
 REJOIN, RESTART = {"prefer": "5"}, {"keepalive": "9"}

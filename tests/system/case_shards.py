@@ -10,10 +10,10 @@ import subprocess
 
 import api
 import manual
-from case_incidents import await_entry
 from cases import case
 from clock import check, check_duration, now
 from ctl import Runner, ask, ctl, start_agent
+from incident_history import await_entry
 from processes import ACTORD, ROOT, Node
 from site_of_hosts import Site, verdict_of
 from world import STEADY, Timing, World

@@ -4,12 +4,12 @@
 import os
 import signal
 
-from case_service import Service, group, hand_over, serve, strict_group
 from case_strict import LONG_ELECTION, await_ready, members
 from cases import case
 from clock import check, now
 from ctl import ask, ctl, start_agent
 from proxy import Proxy
+from service_group import Service, group, hand_over, serve, strict_group
 from world import STEADY, Timing, World
 
 TIMING = Timing(3.0, 1.0)

@@ -2,10 +2,10 @@
 """A notification that was not delivered is visible."""
 
 from case_denied_topics import WORK, StrictBroker
-from case_incidents import await_entry, pair, server_of, stored
 from cases import case
 from clock import check
 from ctl import ctl
+from incident_history import await_entry, pair, server_of, stored
 from world import STEADY, World
 
 

@@ -7,7 +7,6 @@ import re
 import socket
 import subprocess
 import sys
-from typing import Sequence
 
 import manual
 import referee
@@ -16,33 +15,8 @@ from cases import case
 from clock import Skip, check, deadline, now
 from ctl import ACTORCTL, ask, ctl, require_ctl, start_agent
 from processes import ROOT, Broker, Node, free_port
+from voting_pair import PAIR, WAIT, await_causes, await_renewal_beyond_lease, await_roles, causes
 from world import STEADY, World
-
-WAIT = 5.0  # seconds after its start in which an agent does not vote
-PAIR = ("--voters", "a", "--voters", "b")
-
-
-def causes(node: Node) -> set[str]:
-    """On loopback the witness is always on a voter's host."""
-    voting = ask(node, "-g", "g", "status").get("voting", {})
-    return {cause["code"] for cause in voting.get("causes", ())} - {"witness-on-voter"}
-
-
-def await_causes(world: World, nodes: Sequence[Node], *codes: str, seconds: float = 3 * WAIT) -> None:
-    world.wait(f"the causes {codes}", seconds, lambda: all(causes(node) == set(codes) for node in nodes))
-
-
-def await_roles(world: World, nodes: Sequence[Node]) -> tuple[Node, Node]:
-    """The leader and its peer, once the pair is fully redundant."""
-    world.await_event("steady", 2 * WAIT)
-    await_causes(world, nodes)
-    leader = world.events("steady")[-1].node
-    return leader, next(node for node in nodes if node is not leader)
-
-
-def await_renewal_beyond_lease(world: World, leader: Node, since: float) -> None:
-    world.await_event("steady", 3 * world.timing.gap, after=since + 2 * world.timing.gap, node=leader)
-    world.check_unless_stalled(not world.events("unsteady", since, leader), "the role was interrupted", since)
 
 
 @case(seconds=35, timing=STEADY)

@@ -7,9 +7,9 @@ import shutil
 import subprocess
 
 from case_podman import CREATE, await_start, shell
-from case_serve import Pair
 from cases import case
 from clock import Skip, check
+from served_pair import Pair
 from world import STEADY, World
 
 ENGINE = """#!/bin/sh

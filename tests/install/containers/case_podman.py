@@ -10,11 +10,10 @@ import subprocess
 from collections.abc import Callable
 
 import manual
-from case_floating import family_of
-from case_serve import Pair, send_all
 from cases import case
 from clock import Skip, check, deadline, now, wait_until
-from processes import ACTORD
+from processes import ACTORD, family_of
+from served_pair import Pair, send_all
 from world import STEADY, World
 
 # Each host has its own storage.
