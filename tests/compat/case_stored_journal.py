@@ -7,10 +7,10 @@ import tarfile
 
 import api
 from case_alerts import await_names, read_log
-from case_station_register import report
 from cases import case
 from clock import check
 from release import fields, for_releases_with
+from station_reports import report
 from stored_cluster import check_same
 from subscriber import Subscriber, read_state, stored_agent
 from world import TOLERANT

@@ -5,10 +5,10 @@ import json
 import shutil
 
 from case_mutes import await_muted, run
-from case_station_register import report
 from cases import case
 from ctl import ask
 from release import for_releases_with
+from station_reports import report
 from stored_cluster import check_same
 from subscriber import Subscriber, stored_agent
 from world import TOLERANT

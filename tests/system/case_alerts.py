@@ -10,11 +10,11 @@ import socketserver
 import api
 import manual
 from case_serf import start_agents
-from case_station_register import await_cause, report, start_keeper
 from case_udp import start_lan
 from cases import SERF, case
 from clock import check, now, wait_until
 from ctl import ask, ctl
+from station_reports import await_cause, report, start_keeper
 from stored_fleet import store_fleet
 from subscriber import stored_agent
 from webhook_server import Webhook, serve

@@ -4,10 +4,10 @@
 import json
 
 import manual
-from case_station_register import await_cause, report, start_keeper, stations
 from cases import case
 from clock import check
 from ctl import ctl, start_agent
+from station_reports import await_cause, report, start_keeper, stations
 from subscriber import Subscriber
 from webhook_server import Webhook
 from world import TOLERANT, World

@@ -10,11 +10,11 @@ import re
 
 import manual
 from case_presence_pages import make_hosts
-from case_station_register import report
 from cases import case
 from clock import check, now, require_virtual_clock, wait_until
 from ctl import ask, await_socket, ctl
 from processes import ACTORD, ROOT
+from station_reports import report
 from subscriber import Subscriber, stored_agent
 from webhook_server import Webhook
 from world import DEFAULTS, World

@@ -4,12 +4,12 @@
 import json
 
 import api
-from case_station_register import report, start_keeper
 from case_tls import Authority
 from cases import case
 from clock import check
 from follow_program import Follower, calls_of, start_observer
 from processes import ROOT
+from station_reports import report, start_keeper
 from subscriber import stored_agent
 from world import TOLERANT, World
 

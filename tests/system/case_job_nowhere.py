@@ -4,12 +4,11 @@
 import re
 import signal
 
-from case_listeners import await_leader
 from case_sensor import MINIMAL, await_poller, check_keeps_polling, start_sensor
 from cases import case
 from clock import check, check_duration, now, wait_until
 from ctl import ACTORCTL, Runner, ask, ctl, start_agent
-from member_program import start_listener
+from member_program import await_leader, start_listener
 from processes import Node
 from world import DEFAULTS, World
 

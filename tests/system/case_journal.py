@@ -8,10 +8,10 @@ import pathlib
 import subprocess
 
 import api
-from case_station_register import report, start_keeper
 from cases import case
 from clock import Skip, check
 from ctl import ask, ctl, start_agent
+from station_reports import report, start_keeper
 from subscriber import Subscriber, stored_agent
 from world import TOLERANT, World
 

@@ -3,22 +3,13 @@
 
 import signal
 
-from case_member import DEFAULTS
 from case_presence import check_said
 from cases import case
 from clock import check, now, wait_until
 from ctl import ctl, start_agent
-from member_program import start_listener
-from processes import ACTORD, Node, redirected
-from world import World
-
-
-def await_leader(world: World, listener: Node, name: str) -> None:
-    world.wait(f"leader {name} on {listener.name}", 10, lambda: listener.log[-1:] == [f"leader: {name}"])
-
-
-def await_verdict(world: World, agent: Node, text: str) -> None:
-    world.wait(f"verdict {text!r}", 10, lambda: ctl(agent, "check").stdout.split("|")[0].strip().endswith(text))
+from member_program import await_leader, await_verdict, start_listener
+from processes import ACTORD, redirected
+from world import DEFAULTS, World
 
 
 @case(seconds=30, timing=DEFAULTS)

@@ -15,9 +15,8 @@ from lan import Lan
 from member_program import start_listener, start_member
 from processes import ACTORD, ROOT, Node
 from subscriber import stored_agent
-from world import Timing, World
+from world import DEFAULTS, World
 
-DEFAULTS = Timing(10.0, 1.5)
 SERF_LEAVE_MAX = 15.0
 LOSS_SECONDS = float(os.environ.get("SERF_LOSS_SECONDS", "0"))
 

@@ -8,11 +8,11 @@ import subprocess
 import urllib.parse
 
 import api
-from case_station_register import report, start_keeper
 from cases import case
 from clock import Skip, check
 from ctl import ask, ctl
 from member_program import start_member
+from station_reports import report, start_keeper
 from subscriber import stored_agent
 from world import STEADY, TOLERANT, World
 

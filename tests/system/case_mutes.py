@@ -6,12 +6,12 @@ from typing import Any
 
 import api
 from case_missing import await_missing, causes, names, page, stop
-from case_station_register import report, start_keeper
 from case_udp import start_lan
 from cases import case
 from clock import check, now, wait_until
 from ctl import ask, ctl
 from processes import Node
+from station_reports import report, start_keeper
 from subscriber import Subscriber, stored_agent
 from world import TOLERANT, World
 

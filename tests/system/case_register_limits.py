@@ -5,11 +5,11 @@ import json
 import shutil
 
 import api
-from case_station_register import await_cause, report, start_keeper, stations
 from cases import case
 from clock import check, now, wait_until
 from mqtt import packet, text
 from policy_relay import DROP, PASS, PUBLISH, REFUSE, SUBSCRIBE, PolicyRelay
+from station_reports import await_cause, report, start_keeper, stations
 from subscriber import Subscriber, read_state, stored_agent
 from world import TOLERANT
 

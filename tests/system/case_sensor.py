@@ -5,16 +5,14 @@ import signal
 from collections.abc import Sequence
 
 from case_ctl import on_terminal
-from case_listeners import await_leader, await_verdict
-from case_member import DEFAULTS
 from case_serf import start_agents
 from case_udp import start_lan
 from cases import SERF, case
 from clock import check, check_duration, now, wait_until
 from ctl import ACTORCTL, ask, ctl, start_agent
-from member_program import start_listener
+from member_program import await_leader, await_verdict, start_listener
 from processes import ACTORD, Node
-from world import World
+from world import DEFAULTS, World
 
 MINIMAL = ("--profile", "minimal")
 

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Agents that keep emulated stations. FLEET_STATIONS sets the size of the fleet (300)."""
 
-import json
 import os
 import pathlib
 import re
@@ -12,31 +11,11 @@ from cases import LOOP_NOT_BLOCKED, case
 from clock import check, now
 from fleet_emulator import Fleet
 from mqtt import packet, text
+from station_reports import await_cause, report, start_keeper, stations
 from subscriber import Subscriber, read_state, stored_agent
 from world import STEADY, TOLERANT, World
 
 COUNT = int(os.environ.get("FLEET_STATIONS", "300"))
-
-
-def start_keeper(world, *options, name="a", **how):
-    """Returns an agent once it publishes."""
-    tap = world.tap("actor/g/register")
-    agent = stored_agent(world, name, "--stations", *options, **how)
-    world.wait("a publisher", 15, lambda: any(b'"publishes":true' in heard.payload for heard in list(tap.heard)))
-    return agent
-
-
-def report(tap, name, **fields):
-    tap.publish(f"actor/g/station/{name}", json.dumps(fields).encode())
-
-
-def stations(agent, query=""):
-    return api.ask(agent.socket, "/v1/groups/g/stations" + query)[1]
-
-
-def await_cause(world, agent, code, seconds=20):
-    world.wait(f"the cause {code}", seconds,
-               lambda: code in json.dumps(api.ask(agent.socket, "/v1/groups/g")[1]["verdict"]))
 
 
 @case(seconds=60, timing=TOLERANT, long_lease=True, partitioned=True)

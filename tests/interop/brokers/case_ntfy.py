@@ -6,10 +6,10 @@ import json
 
 import manual
 from case_brokers import DEFAULT, Foreign
-from case_station_register import stations
 from cases import case
 from clock import check, now, wait_until
 from fleet_emulator import Fleet
+from station_reports import stations
 from subscriber import stored_agent
 from world import World
 

@@ -8,23 +8,8 @@ import manual
 from cases import case
 from clock import check
 from processes import free_port
-from programs import Puppet
+from programs import program
 from world import World
-
-IMPORTS = """
-import asyncio, os, socket, threading, trio
-from libasyncactor import Actor, Link, Role, SteadyEvent, TransportUpEvent
-from libasyncactor.strict import Strict
-QUICK = {"cycle": 4, "gap": 0.15}  # a quick start, and a lease that outlasts a busy machine
-"""
-
-
-def program(world: World, name: str, code: str = "") -> Puppet:
-    puppet = Puppet(world, name)
-    puppet.send(IMPORTS)
-    if code:
-        puppet.send(code)
-    return puppet
 
 
 @case(seconds=2)

@@ -4,11 +4,9 @@
 import socket
 
 import manual
-from case_manual import start
-from case_recipes import end_group
 from cases import case
 from clock import check
-from programs import Puppet
+from programs import Puppet, end_group, start
 from world import TOLERANT, Timing, World
 
 

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: MIT
 """A node hands the steady role over when the thread or task that worked in it has failed."""
 
-from case_actor import program
 from cases import case
 from clock import check
-from programs import Puppet
+from programs import Puppet, program
 from world import World, side_by_side
 
 SET_UP = """

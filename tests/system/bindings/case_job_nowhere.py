@@ -2,10 +2,9 @@
 """Mistakes after which a Python program's job would run nowhere."""
 
 import manual
-from case_actor import program
-from case_manual import start
 from cases import case
 from clock import check, now
+from programs import program, start
 from world import DEFAULTS, World
 
 TAKEN = "Error: another process in the group default already uses the node name a; give each process a unique name"

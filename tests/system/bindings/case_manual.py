@@ -1,35 +1,13 @@
 # SPDX-License-Identifier: MIT
 """The Python programs of the manual, run as they are printed."""
-import pathlib
 import secrets
 
 import manual
-from case_recipes import end_group
 from cases import case
 from clock import check, deadline, now, wait_until
 from processes import free_port
-from programs import VENV, Program
+from programs import end_group, shell, start
 from world import World, side_by_side
-
-BROKER = "mqtt://broker.example"
-
-
-def shell(world: World, directory: pathlib.Path, commands: str) -> Program:
-    """Runs the commands in a process group of their own, with the package's Python as python3."""
-    program = Program(world, directory.name, "env", "-C", directory, "-u", "PYTHONUNBUFFERED",
-                      f"PATH={VENV / 'bin'}:/usr/bin:/bin", "setsid", "sh", "-c", commands + "wait")
-    world.stack.callback(end_group, program)
-    return program
-
-
-def start(world: World, host: str, source: str, key: str = "") -> Program:
-    check(BROKER in source, f"the program does not name {BROKER}")
-    directory = world.dir / host
-    directory.mkdir()
-    (directory / "program.py").write_text(source.replace(BROKER, world.url))
-    (directory / "shop.key").touch(0o600)
-    (directory / "shop.key").write_text(key)
-    return shell(world, directory, "exec python3 program.py\n")
 
 
 @case(seconds=14)

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """The recipes of doc/library.md: APScheduler under gunicorn, and a Node-RED flow."""
-import contextlib
 import os
 import shutil
 import signal
@@ -11,7 +10,7 @@ from typing import NamedTuple
 from cases import case
 from clock import Skip, check, deadline
 from processes import ACTORD, ROOT, free_port
-from programs import PYTHON, Program
+from programs import PYTHON, Program, end_group
 from world import World
 
 PERIOD = 2
@@ -22,13 +21,6 @@ class Report(NamedTuple):
     second: int
     pid: int
     epoch: int
-
-
-def end_group(node: Program) -> None:
-    """Kills a process that leads its own process group, with its children."""
-    node.may_end = True
-    with contextlib.suppress(ProcessLookupError):
-        os.killpg(node.process.pid, signal.SIGKILL)
 
 
 def scheduled_job(world: World, *options: str) -> None:

@@ -2,12 +2,11 @@
 """Shards in Python: threads, tasks, the key function and the example."""
 import collections
 
-from case_actor import program
 from cases import case
 from clock import check, now
 from ctl import ctl, start_agent
 from processes import ROOT
-from programs import PYTHON, Program
+from programs import PYTHON, Program, program
 from world import Timing, World
 
 WORKERS = """

@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: MIT
 """Python processes for the cases, and the source of PySyncObj."""
+import contextlib
 import json
+import os
 import pathlib
 import re
+import signal
 import subprocess
 import tarfile
 import threading
@@ -19,6 +22,15 @@ PYTHON = str(VENV / "bin/python")
 UPSTREAM_URL = "http://deb.debian.org/debian/pool/main/p/pysyncobj/pysyncobj_0.3.14.orig.tar.gz"
 UPSTREAM_SHA256 = "abaeb408a27408b60860bcfedd16152466af22f898a74a697f383a51223bb70a"
 _downloading = threading.Lock()
+
+IMPORTS = """
+import asyncio, os, socket, threading, trio
+from libasyncactor import Actor, Link, Role, SteadyEvent, TransportUpEvent
+from libasyncactor.strict import Strict
+QUICK = {"cycle": 4, "gap": 0.15}  # a quick start, and a lease that outlasts a busy machine
+"""
+
+BROKER = "mqtt://broker.example"
 
 
 class Program(Node):
@@ -89,3 +101,36 @@ def upstream_file(name: str) -> str:
     with tarfile.open(archive) as files:
         source = files.extractfile(f"PySyncObj-0.3.14/{name}").read().decode()
     return re.sub(r"^from pysyncobj", "from libasyncactor.pysyncobj", source, flags=re.MULTILINE)
+
+
+def program(world: World, name: str, code: str = "") -> Puppet:
+    puppet = Puppet(world, name)
+    puppet.send(IMPORTS)
+    if code:
+        puppet.send(code)
+    return puppet
+
+
+def shell(world: World, directory: pathlib.Path, commands: str) -> Program:
+    """Runs the commands in a process group of their own, with the package's Python as python3."""
+    program = Program(world, directory.name, "env", "-C", directory, "-u", "PYTHONUNBUFFERED",
+                      f"PATH={VENV / 'bin'}:/usr/bin:/bin", "setsid", "sh", "-c", commands + "wait")
+    world.stack.callback(end_group, program)
+    return program
+
+
+def start(world: World, host: str, source: str, key: str = "") -> Program:
+    check(BROKER in source, f"the program does not name {BROKER}")
+    directory = world.dir / host
+    directory.mkdir()
+    (directory / "program.py").write_text(source.replace(BROKER, world.url))
+    (directory / "shop.key").touch(0o600)
+    (directory / "shop.key").write_text(key)
+    return shell(world, directory, "exec python3 program.py\n")
+
+
+def end_group(node: Program) -> None:
+    """Kills a process that leads its own process group, with its children."""
+    node.may_end = True
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(node.process.pid, signal.SIGKILL)
