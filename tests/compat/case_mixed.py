@@ -3,7 +3,6 @@
 cases exist only with MIXED=yes."""
 
 import os
-import sys
 from functools import partial
 
 import api
@@ -14,10 +13,8 @@ from clock import check, now
 from ctl import ask, ctl, start_agent
 from operated_group import Group
 from previous import previous_actord
-from processes import ROOT, Node, free_port
+from processes import Node, free_port
 from world import STEADY, World
-
-sys.path.append(str(ROOT / "tests/system/failover"))
 
 
 def await_agreement(world: World, nodes: list[Node], leader: Node) -> None:

@@ -7,13 +7,12 @@ import re
 import subprocess
 
 import api
-from case_mixed import builds
 from case_serf import start_agents
 from cases import SERF, case
 from clock import check, deadline, now, wait_until
 from ctl import ctl, start_agent
 from follow_program import start_observer
-from previous import previous_actord
+from previous import builds, previous_actord
 from processes import ACTORD, ROOT
 from release import Release
 from subscriber import Subscriber, stored_agent

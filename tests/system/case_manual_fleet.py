@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""`actorctl stations` and `forget`, and the watches that the manual of 0.6.0 advised. tests/install/systemd types doc/fleet.md.
+"""`actorctl stations` and `forget`, and the watches that the manual of 0.6.0 advised.
+tests/install/systemd types doc/fleet.md.
 
 The recipes get the topics and payloads that the firmware uses by default; no real device takes part."""
 

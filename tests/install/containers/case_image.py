@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
-"""The image of ./release with examples/containers/compose.yaml. tests/install/release/run sets RELEASE and runs this."""
+"""The image of ./release with examples/containers/compose.yaml.
+
+tests/install/release/run sets RELEASE and runs this."""
 
 import os
 import pathlib
