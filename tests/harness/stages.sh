@@ -33,8 +33,7 @@ select_stages() {
         case $word in
             --list) list_stages && exit ;;
             all) tiers+="quick ci all " ;;
-            ci) tiers+="quick ci " ;;
-            quick | long) tiers+="$word " ;;
+            quick | ci | long) tiers+="$word " ;;
             *)
                 if [[ " ${stage_names[*]} " != *" $word "* ]]; then
                     echo "check: there is no stage \"$word\". Name a tier (quick, ci, all, long), or see ./check --list." >&2
@@ -95,8 +94,8 @@ run_program() {
     return $((status != 0))
 }
 
-# run_programs BUILD JOBS LIST [WRAPPER]...: runs Check programs of build/check/BUILD, JOBS at a time. Each test
-# has 60 s, and its deadlines are three times the expected durations, as in the system tests.
+# run_programs BUILD JOBS LIST [WRAPPER]...: runs Check programs of build/check/BUILD, so ".." stands for build/,
+# JOBS at a time. Each test has 60 s, and its deadlines are three times the expected durations, as in the system tests.
 run_programs() {
     local programs
     programs=$(programs_in "$1" "$3") || return 1
