@@ -19,7 +19,8 @@ TEST(keys_map_to_the_published_shards)
     const uint32_t counts[] = {3, 64, 1024};
     char path[4096], line[256];
     int vectors = 0;
-    snprintf(path, sizeof path, "%s/tests/unit/vectors/shard-keys.txt", source != NULL ? source : ".");
+    snprintf(path, sizeof path, "%s/tests/unit/vectors/shard-keys.txt",
+             source != NULL ? source : ".");
     FILE *file = fopen(path, "r");
     ck_assert_ptr_nonnull(file);
     while (fgets(line, sizeof line, file) != NULL) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Runs a schedule of faults and requests for a Raft cluster (tests/sim/raft/schedules). Reports unmet
-// expectations and violated invariants.
+// Runs a schedule of faults and requests for a Raft cluster (tests/sim/raft/schedules). Reports
+// unmet expectations and violated invariants.
 //
 //   cluster_play [-t] FILE      -t: prints a trace
 //
