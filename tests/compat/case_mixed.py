@@ -13,7 +13,7 @@ from clock import check, now
 from ctl import ask, ctl, start_agent
 from operated_group import Group
 from previous import previous_actord
-from processes import Node, free_port
+from processes import Broker, Node, free_port
 from world import STEADY, World
 
 
@@ -116,9 +116,9 @@ def mixed_bridge(world: World) -> None:
     check(not reasons(world, new, "silent", cut), "the silent member has left")
 
 
-def play_silence(world: World, dead_after: float, *options: str) -> None:
+def play_silence(world: World, dead_after: float, *options: str, site: Broker | None = None) -> None:
     """More members than the ring holds stay for two rotations, and one of the previous release then dies. Later nodes
-    of both releases do not know that `idle` takes no turns."""
+    of both releases do not know that `idle` takes no turns. A site's broker dies with that member."""
     old = previous_actord()
     world.node("idle", "--value", "null", *options, program=old)
     world.node("old0", *options, program=old)
@@ -130,9 +130,12 @@ def play_silence(world: World, dead_after: float, *options: str) -> None:
     world.await_turns(40, after=now())
     leaves = [(event.node.name, event["member"], round(event.mono - world.start)) for event in world.events("leave")]
     check(not leaves, f"these nodes have dropped living members: {leaves}")
+    if site is not None:
+        site.kill()
     frozen = victim.freeze()
     for node in new:
         world.wait("leave of the dead member", dead_after, partial(reasons, world, node, "victim", frozen))
+        check(reasons(world, node, "victim", frozen) == ["expired"], "the dead member has not expired exactly once")
     victim.kill()
     check({event["member"] for event in world.events("leave")} == {"victim"}, "a living member has left")
 
@@ -144,10 +147,11 @@ def mixed_silence_on_udp(world: World) -> None:
 
 
 def mixed_silence_on_mqtt(world: World) -> None:
-    """The same on a broker, whose keepalive for the victim outlasts the test."""
+    """The same on a broker, which gets no will for the victim, because that is behind a bridge."""
     world.start_broker()
-    world.places["victim"] = ("sh", "-c", 'exec "$@" --keepalive 600', "sh")
-    play_silence(world, 3 * world.timing.cycle + 7.5 + 10 * world.timing.gap, "--nodes", "2")
+    site = start_site(world)
+    world.urls["victim"] = site.url
+    play_silence(world, 3 * world.timing.cycle + 7.5 + 10 * world.timing.gap, "--nodes", "2", site=site)
 
 
 if os.environ.get("MIXED") == "yes":
