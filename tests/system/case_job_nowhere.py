@@ -227,12 +227,13 @@ def one_name_in_two_groups_is_reported(world: World) -> None:
 
 @case(seconds=60, timing=DEFAULTS)
 def record_of_a_dead_namesake_causes_no_warning(world: World) -> None:
-    """The agent asks once, and nobody responds. Its own connection for events is no other process either."""
+    """The agent asks once, and nobody responds. An agent's connection for events is no other process."""
     world.start_broker()
     tap = world.tap("actor/@/")
     tap.publish("actor/@/x", b'{"incarnation":5,"groups":["other"]}', retain=True)
-    host = start_host(world, "x", "--events-to", world.url)
-    start_host(world, "y")
-    check_stays_ok(world, host)
-    queries = [heard.payload for heard in tap.heard if b'"x"' in heard.payload]
-    check(len(queries) == 1 and not host.said("also uses the node name"), f"{queries} {host.log}")
+    # On x, the record of that connection could replace the dead one before the agent has read it.
+    hosts = start_host(world, "x"), start_host(world, "y", "--events-to", world.url)
+    check_stays_ok(world, hosts[0])
+    for host, count in zip(hosts, (1, 0), strict=True):
+        queries = [heard.payload for heard in tap.heard if f'"{host.name}"'.encode() in heard.payload]
+        check(len(queries) == count and not host.said("also uses the node name"), f"{queries} {host.log}")
