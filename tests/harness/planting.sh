@@ -36,7 +36,9 @@ matches=0
 # target_of NAME: the Makefile's name of the test program whose main file is NAME.c.
 target_of() {
     local source
-    source=$(find tests -name "$1.c" -print -quit)
+    for source in tests/*/"$1.c" tests/sim/raft/"$1.c"; do
+        [ ! -e "$source" ] || break
+    done
     echo "${source%.c}"
 }
 
