@@ -211,8 +211,8 @@ void job_stop(void)
         return;
     }
 
-    // SIGCONT also cancels the stop with which a tracer attaches, and the tracer then waits for
-    // ever. LeakSanitizer attaches one when the runner exits.
+    // Only a suspended runner gets SIGCONT. LeakSanitizer stops an exiting runner with ptrace(2),
+    // and waits for ever if SIGCONT cancels that stop.
     if (is_suspended(job.runner)) {
         kill(job.runner, SIGCONT);
     }
