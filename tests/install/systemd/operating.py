@@ -12,7 +12,7 @@ from processes import ROOT
 from services import ADDRESS, Pair
 from tutorial import await_full_redundancy, type_blocks
 
-PREVIOUS = "0.8.0"
+PREVIOUS = "0.9.0"
 OUTAGE_MAX_S = 3
 NGINX_LOG = """[Service]
 ExecStartPre=/bin/sh -c 'echo start %H >>/shared/nginx.log'
@@ -22,7 +22,7 @@ CLIENT = f"while :; do echo $EPOCHREALTIME $(curl -sm 1 http://{ADDRESS}/) >>/sh
 
 def previous_tutorial(pair: Pair) -> None:
     """the previous release's tutorial, with its package, sets up a voting pair with nginx"""
-    fences = manual.FENCED.finditer(image.released_file(PREVIOUS, "doc/tutorial.md"))
+    fences = manual.FENCED.finditer(image.released_file(PREVIOUS, "doc/failover/tutorial.md"))
     type_blocks(pair, [fence[3] for fence in fences], f"/shared/{PREVIOUS}/*.deb")
     pair.everywhere(f"actord --version | grep -F {PREVIOUS}")
 

@@ -2,8 +2,8 @@
 """Boots three guests with systemd-nspawn, and uses actord as an operator does. Each part gets fresh guests:
 
   tutorial  builds the Debian package, and types doc/failover/tutorial.md and the broker's recipe
-  operating upgrades a running voting pair of release 0.8.0 as NEWS says, and types doc/failover/operating.md
-  upgrade   upgrades a `minimal` group, a pair and a fleet of release 0.8.0 under its ACL, and watches events and alerts
+  operating upgrades a running voting pair of the last release as NEWS says, and types doc/failover/operating.md
+  upgrade   upgrades a `minimal` group, a pair and a fleet of the last release under its ACL, and watches the alerts
   package   upgrades the tutorial's set-up of release 0.3.0, types a key rotation, and tests the units and scripts
   services  runs a `service` section with nginx through faults, upgrades and reboots
   database  runs PostgreSQL on a Filesystem resource through a hand-over, reloads, an upgrade and a reboot
