@@ -230,8 +230,11 @@ static void assess_own_host(const struct service_facts *service, struct causes *
 
 static bool is_competing_program(const struct host_record *host)
 {
-    return host->candidacy.is_program && host->presence == HOST_PRESENT && !host->is_observer &&
-           !host->is_unready;
+    // An agent before 0.7.0 announces itself as a program does, but only agents have runners.
+    if (!host->candidacy.is_program || host->runners > 0) {
+        return false;
+    }
+    return host->presence == HOST_PRESENT && !host->is_observer && !host->is_unready;
 }
 
 static bool is_standby(const struct service_facts *service, const struct host_record *host)
