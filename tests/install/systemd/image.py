@@ -137,10 +137,11 @@ def library_dependencies(package: pathlib.Path) -> str:
 
 
 def source_system(keep: pathlib.Path) -> pathlib.Path:
-    """A system without actord's dependencies. What ./demo and ./check install is only in apt's cache."""
+    """A system without actord's dependencies. What the README's commands install is only in apt's cache."""
     root = minimal_system(keep)
     satisfy(root, f"{GUEST_PACKAGES}, procps")
     listed = (ROOT / "packages").read_text()
     sections = re.findall(r"^\[(?:build|build-[a-z]+|demo|demo-mqtt|test)\].*\n((?:\w.*\n)*)", listed, re.MULTILINE)
     satisfy(root, ", ".join(re.findall(r"^[a-z]\S*", "".join(sections), re.MULTILINE)), "--download-only")
+    satisfy(root, "build-essential, debhelper, dpkg-dev", "--download-only --install-recommends")
     return root
