@@ -1390,6 +1390,29 @@ TEST(the_healthy_twin_is_let_alone, .loops = PLAYS)
     ck_assert_ptr_null(referee_first(referee));
 }
 
+// Only a leader that was never heard is excused, and only beside a lower epoch.
+TEST(leader_that_was_never_heard_need_not_yield_to_a_lower_epoch, .loops = 4)
+{
+    bool was_heard = _i & 1, is_later_epoch_higher = _i & 2;
+    rules.waived = ~(1u << INVARIANT_I25);
+    begin(3);
+    pass(60);
+    if (was_heard) {
+        report(0, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(30), .epoch = 5});
+    }
+    world_set_receive_only(w, 0, true);
+    tell(WORLD_RECEIVE_ONLY, 0, NULL);
+    report(0, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(30), .epoch = 5});
+
+    pass(5);
+    int64_t epoch = is_later_epoch_higher ? 6 : 4;
+    report(1, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(20), .epoch = epoch});
+    pass(15);
+    report(0, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(20), .epoch = 5});
+
+    ck_assert_uint_eq(referee_violations(referee), was_heard || is_later_epoch_higher);
+}
+
 TEST(a_promise_that_is_waived_is_not_asked)
 {
     rules.waived = 1u << INVARIANT_I1;

@@ -134,6 +134,7 @@ void observe_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch
     struct node_state *node_state = &r->nodes[node];
     if (node_state->steady_ns == 0) {
         node_state->leads_since_ns = r->now_ns;
+        node_state->leads_unheard = node_state->receive_only;
         r->steady_check_is_due = true;
         check_until(r, node);
         check_epoch(r, node, epoch);
@@ -283,6 +284,10 @@ void check_receive_only_leader(struct referee *r, int leader)
         return;
     }
     if (r->nodes[successor].leads_since_ns < r->nodes[leader].leads_since_ns) {
+        return;
+    }
+    // Nobody has read this leader's epoch, so a later leader with a slower clock takes a lower one.
+    if (r->nodes[leader].leads_unheard && r->nodes[successor].epoch < r->nodes[leader].epoch) {
         return;
     }
 
