@@ -27,7 +27,7 @@ struct node_state {
     int64_t cut_ns;    // the time since which the node is cut off from the network, or NEVER
     bool send_only;    // the node can send but receives nothing
     bool receive_only; // the node receives, but its messages are lost
-    // Its messages were already lost when it last became the steady leader.
+    // The node's messages were already being lost when it last became the steady leader.
     bool leads_unheard;
     // The node's turn as leader ended while it was frozen, so its next event must report that.
     bool untag_is_overdue;

@@ -286,7 +286,8 @@ void check_receive_only_leader(struct referee *r, int leader)
     if (r->nodes[successor].leads_since_ns < r->nodes[leader].leads_since_ns) {
         return;
     }
-    // Nobody has read this leader's epoch, so a later leader with a slower clock takes a lower one.
+    // No member has received this leader's epoch, so a later leader whose clock is behind can take
+    // a lower epoch.
     if (r->nodes[leader].leads_unheard && r->nodes[successor].epoch < r->nodes[leader].epoch) {
         return;
     }
