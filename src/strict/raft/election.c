@@ -22,19 +22,25 @@ static bool leads_pair(const struct raft *r)
     return r->term.has_led_last && configuration_is_pair(r);
 }
 
-static void request_votes(struct raft *r, bool by_transfer, struct raft_effects *fx)
+static void request_vote(struct raft *r, const struct tally *tally, uint64_t id,
+                         struct raft_effects *fx)
+{
+    struct raft_message *m = output_message(r, fx, RAFT_REQUEST_VOTE, id);
+    m->is_pre_vote = r->term.state == STATE_PRE_CANDIDATE;
+    m->term += m->is_pre_vote;
+    m->by_transfer = tally->by_transfer;
+    m->is_pair = leads_pair(r);
+    m->index = r->durable.log.last;
+    m->index_term = last_term(r);
+    m->round_ns = tally->round_ns;
+}
+
+static void request_votes(struct raft *r, const struct tally *tally, struct raft_effects *fx)
 {
     for (uint32_t i = 0; i < r->configuration.members.count; i++) {
         const struct raft_member *member = &r->configuration.members.list[i];
         if (member->votes && member->id != r->config.id) {
-            struct raft_message *m = output_message(r, fx, RAFT_REQUEST_VOTE, member->id);
-            m->is_pre_vote = r->term.state == STATE_PRE_CANDIDATE;
-            m->term += m->is_pre_vote;
-            m->by_transfer = by_transfer;
-            m->is_pair = leads_pair(r);
-            m->index = r->durable.log.last;
-            m->index_term = last_term(r);
-            m->round_ns = r->now_ns;
+            request_vote(r, tally, member->id, fx);
         }
     }
 }
@@ -42,9 +48,18 @@ static void request_votes(struct raft *r, bool by_transfer, struct raft_effects 
 static void campaign(struct raft *r, bool by_transfer, struct raft_effects *fx)
 {
     term_become_candidate(r);
-    r->election.votes =
-        (struct tally){.round_ns = r->now_ns, .self_vote_seq = r->durable.term_vote_seq};
-    request_votes(r, by_transfer, fx);
+    r->election.votes = (struct tally){.round_ns = r->now_ns,
+                                       .self_vote_seq = r->durable.term_vote_seq,
+                                       .by_transfer = by_transfer};
+    request_votes(r, &r->election.votes, fx);
+}
+
+void election_on_connected(struct raft *r, uint64_t id, struct raft_effects *fx)
+{
+    if (r->term.state == STATE_CANDIDATE &&
+        configuration_has_voter(&r->configuration.members, id)) {
+        request_vote(r, &r->election.votes, id, fx);
+    }
 }
 
 static bool has_majority(const struct raft *r, const struct tally *tally)
@@ -83,7 +98,7 @@ void election_poll(struct raft *r, struct raft_effects *fx)
     }
     term_become_pre_candidate(r);
     r->election.pre_votes = (struct tally){.round_ns = r->now_ns};
-    request_votes(r, false, fx);
+    request_votes(r, &r->election.pre_votes, fx);
     count_pre_votes(r, fx);
 }
 

@@ -17,5 +17,9 @@ void election_on_stored(struct raft *r);
 // Starts an election at once, without a pre-vote, because the leader is handing over to this member
 // (rule Q9).
 void election_campaign_now(struct raft *r, struct raft_effects *fx);
+// Repeats a candidate's vote request to the voter `id`, which had no connection to receive it.
+// After a leadership transfer, the next election would come only after an election timeout (rule
+// Q9).
+void election_on_connected(struct raft *r, uint64_t id, struct raft_effects *fx);
 
 #endif

@@ -211,6 +211,9 @@ static void handle(struct raft *r, const struct raft_input *input, struct raft_e
     case RAFT_IN_COMPACT:
         on_compact(r, input->index);
         return;
+    case RAFT_IN_CONNECTED:
+        election_on_connected(r, input->id, fx);
+        return;
     case RAFT_IN_CONNECTION_LOST:
         leader_on_connection_lost(r, input->id);
         return;

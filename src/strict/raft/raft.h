@@ -153,6 +153,7 @@ enum raft_input_type {
     RAFT_IN_SNAPSHOT,
     RAFT_IN_SNAPSHOT_SENT,   // sending the snapshot to member `id` has finished or failed
     RAFT_IN_COMPACT,         // a snapshot that covers the log up to `index` is durable
+    RAFT_IN_CONNECTED,       // a connection to member `id` has been established
     RAFT_IN_CONNECTION_LOST, // the connection to member `id` broke; messages in flight may be lost
     RAFT_IN_PEER_DOWN,       // the transport reports that member `id` has terminated
     RAFT_IN_STOP,            // this member is shutting down; a leader transfers leadership at once

@@ -73,6 +73,7 @@ struct tally {
     // The sequence number of the pending disk write that stores the candidate's vote for itself; 0
     // once the write has finished. That vote counts only when it is on disk.
     uint64_t self_vote_seq;
+    bool by_transfer; // the election is part of a leadership transfer (rule Q9)
     uint32_t count;
     uint64_t from[RAFT_VOTERS_MAX];
 };

@@ -186,6 +186,7 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
 static void on_up(void *context, uint64_t id, uint64_t cluster)
 {
     struct replica *r = context;
+    raft_driver_step(r, (struct raft_input){.type = RAFT_IN_CONNECTED, .id = id});
     r->config.callbacks->connected(r->config.context, id, cluster, true);
     replica_wake(r);
 }

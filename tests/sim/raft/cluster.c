@@ -529,14 +529,6 @@ void cluster_thaw(struct cluster *c, uint32_t node)
     settle(c, node);
 }
 
-void cluster_cut(struct cluster *c, uint32_t from, uint32_t to, bool cut)
-{
-    if (!c->cut[from][to]) {
-        c->cut_ns[from][to] = c->now_ns;
-    }
-    c->cut[from][to] = cut;
-}
-
 void cluster_delay(struct cluster *c, uint32_t from, uint32_t to, int64_t delay_ns)
 {
     c->delay_ns[from][to] = delay_ns;
@@ -656,6 +648,17 @@ enum raft_result cluster_transfer(struct cluster *c, uint32_t node, uint64_t to)
 void cluster_retain(struct cluster *c, uint32_t node, bool is_retained)
 {
     submit(c, node, (struct raft_input){.type = RAFT_IN_RETAIN, .is_retained = is_retained});
+}
+
+void cluster_cut(struct cluster *c, uint32_t from, uint32_t to, bool cut)
+{
+    bool was_cut = c->cut[from][to];
+    c->cut[from][to] = cut;
+    if (!was_cut) {
+        c->cut_ns[from][to] = c->now_ns;
+    } else if (!cut && from != to) {
+        submit(c, from, (struct raft_input){.type = RAFT_IN_CONNECTED, .id = to + 1});
+    }
 }
 
 void cluster_hint_gone(struct cluster *c, uint32_t node, uint64_t id)
