@@ -90,7 +90,7 @@ static const char *remedy_for_job(const char *remedy)
                "there; for a host that is gone for good, run `actorctl forget NAME`";
     }
     if (strstr(remedy, "journalctl") != NULL) {
-        return "read the log of actord on that host, and repair what it names";
+        return "read the log of actord on the job's hosts, and repair what it names";
     }
     return remedy;
 }
