@@ -562,9 +562,10 @@ static void review_directories(struct files *files, char *pattern, const char *w
 {
     glob_t found = {0};
     struct stat status;
-    glob(dirname(pattern), GLOB_ONLYDIR, NULL, &found);
+    glob(dirname(pattern), 0, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
-        if (stat(found.gl_pathv[i], &status) == 0 && may_others_write(&status)) {
+        if (stat(found.gl_pathv[i], &status) == 0 && S_ISDIR(status.st_mode) &&
+            may_others_write(&status)) {
             diagnostics_add(&files->raw_values->warnings, where,
                             "other users can write the included directory %s, and so change the "
                             "settings; use `chown root` and `chmod go-w`",
