@@ -117,8 +117,8 @@ static void set_source(struct msghdr *message, const union udp_address *from)
     const struct in6_pktinfo v6 = {.ipi6_addr = from->v6.sin6_addr};
     size_t len = udp_is_ipv6(from) ? sizeof v6 : sizeof v4;
     struct cmsghdr *info = message->msg_control;
-    message->msg_controllen = CMSG_SPACE(len);
-    info->cmsg_len = CMSG_LEN(len);
+    message->msg_controllen = (socklen_t)CMSG_SPACE(len);
+    info->cmsg_len = (socklen_t)CMSG_LEN(len);
     info->cmsg_level = udp_is_ipv6(from) ? IPPROTO_IPV6 : IPPROTO_IP;
     info->cmsg_type = udp_is_ipv6(from) ? IPV6_PKTINFO : IP_PKTINFO;
     memcpy(CMSG_DATA(info), udp_is_ipv6(from) ? (const void *)&v6 : (const void *)&v4, len);

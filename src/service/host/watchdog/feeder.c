@@ -22,6 +22,13 @@
 
 enum { DISARM_ATTEMPTS = 8 }; // a killed feeder may hold the device for a moment
 
+// The requests exceed INT_MAX, and musl declares them as int, like POSIX.
+#ifdef __GLIBC__
+typedef unsigned long ioctl_request;
+#else
+typedef int ioctl_request;
+#endif
+
 struct feeder {
     struct feeder_table *table;
     int fd;                 // the device; -1: not open
@@ -55,22 +62,22 @@ static int feed(struct feeder *feeder, const struct feeder_slot *slot)
             return errno;
         }
     }
-    if (!open_device(feeder) || ioctl(feeder->fd, WDIOC_KEEPALIVE, 0) != 0) {
+    if (!open_device(feeder) || ioctl(feeder->fd, (ioctl_request)WDIOC_KEEPALIVE, 0) != 0) {
         return errno;
     }
     if (feeder->asked_s != slot->timeout_s) {
         struct watchdog_info info = {0};
-        if (ioctl(feeder->fd, WDIOC_GETSUPPORT, &info) != 0 ||
+        if (ioctl(feeder->fd, (ioctl_request)WDIOC_GETSUPPORT, &info) != 0 ||
             (info.options & WDIOF_MAGICCLOSE) == 0) {
             return EOPNOTSUPP;
         }
         // A pretimeout ends the host early: hpwdt panics then (drivers/watchdog/hpwdt.c).
         int pretimeout_s = 0;
-        ioctl(feeder->fd, WDIOC_SETPRETIMEOUT, &pretimeout_s);
+        ioctl(feeder->fd, (ioctl_request)WDIOC_SETPRETIMEOUT, &pretimeout_s);
         // A driver may round or refuse the timeout. The service judges the result.
         int timeout_s = watchdog_device_limit_s(feeder->table->device, slot->timeout_s);
-        ioctl(feeder->fd, WDIOC_SETTIMEOUT, &timeout_s);
-        if (ioctl(feeder->fd, WDIOC_GETTIMEOUT, &feeder->granted_s) != 0) {
+        ioctl(feeder->fd, (ioctl_request)WDIOC_SETTIMEOUT, &timeout_s);
+        if (ioctl(feeder->fd, (ioctl_request)WDIOC_GETTIMEOUT, &feeder->granted_s) != 0) {
             return errno;
         }
         feeder->asked_s = slot->timeout_s;
