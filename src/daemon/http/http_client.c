@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
 #include <uv.h>
 
 enum { RESPONSE_MAX_BYTES = 65536, RESPONSE_KEPT_BYTES = 1024 };
@@ -23,6 +25,8 @@ struct http_client {
     CURLM *multi;
     uv_loop_t *loop;
     uv_timer_t timer;
+    struct stat bundle;         // the file of certificate authorities, at the last request
+    uint64_t bundle_changed_ms; // the loop's time at which its last change was noticed, or 0
 };
 
 struct watch {
@@ -41,7 +45,80 @@ struct http_target {
     char error[CURL_ERROR_SIZE];
     http_response_fn *on_response;
     void *context;
+    int64_t timeout_ms;
+    bool uses_folder;                  // of certificate authorities, and not their bundle
+    bool may_fall_back;                // the other of these two has not been tried for this request
+    char first_error[CURL_ERROR_SIZE]; // why the first of them has refused the server, or empty
 };
+
+// --- Certificate authorities ---------------------------------------------------------------------
+// A system has its authorities in one file, the bundle, and in a folder. Parsing the bundle blocks
+// the loop for about 100 ms, and libcurl keeps the result only if no folder is set. A connection
+// therefore uses one of the two, and a refused certificate is tried again with the other.
+
+// Returns the greatest age of a parsed bundle that still equals the file.
+static long bundle_age_s(struct http_client *client, const char *path)
+{
+    struct stat now = {0};
+    const struct stat *before = &client->bundle;
+    stat(path, &now);
+    bool is_same = now.st_ino == before->st_ino && now.st_ctim.tv_sec == before->st_ctim.tv_sec &&
+                   now.st_ctim.tv_nsec == before->st_ctim.tv_nsec;
+    if (!is_same && before->st_ino != 0) {
+        client->bundle_changed_ms = uv_now(client->loop);
+    }
+    client->bundle = now;
+    return (long)((uv_now(client->loop) - client->bundle_changed_ms) / 1000);
+}
+
+// Returns whether the system has both sources.
+static bool set_authorities(const struct http_target *target)
+{
+    CURL *easy = target->easy;
+    const char *bundle = NULL, *folder = NULL;
+    curl_easy_getinfo(easy, CURLINFO_CAINFO, &bundle);
+    curl_easy_getinfo(easy, CURLINFO_CAPATH, &folder);
+    if (bundle != NULL) {
+        curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, bundle_age_s(target->client, bundle));
+    }
+
+    bool has_both = bundle != NULL && folder != NULL;
+    curl_easy_setopt(easy, CURLOPT_CAINFO, has_both && target->uses_folder ? NULL : bundle);
+    curl_easy_setopt(easy, CURLOPT_CAPATH, has_both && !target->uses_folder ? NULL : folder);
+    return has_both;
+}
+
+// Repeats a request with the other source, in the rest of its time. The server has received nothing
+// yet. Later requests begin with that source. Returns false if the result is final.
+static bool fall_back(struct http_target *target, const char *error)
+{
+    bool is_refused = target->result == CURLE_PEER_FAILED_VERIFICATION ||
+                      target->result == CURLE_SSL_CACERT_BADFILE;
+    if (!is_refused || !target->may_fall_back) {
+        return false;
+    }
+    target->may_fall_back = false;
+    target->uses_folder = !target->uses_folder;
+    set_authorities(target);
+    snprintf(target->first_error, sizeof target->first_error, "%s", error);
+
+    curl_off_t used_us = 0;
+    curl_easy_getinfo(target->easy, CURLINFO_TOTAL_TIME_T, &used_us);
+    long left_ms = (long)MAX(target->timeout_ms - used_us / 1000, 1);
+    curl_easy_setopt(target->easy, CURLOPT_TIMEOUT_MS, left_ms);
+    return curl_multi_add_handle(target->client->multi, target->easy) == CURLM_OK;
+}
+
+// Whether the last source does not have the server's authority. The other one may then know the
+// real fault, such as an expired certificate.
+static bool is_authority_unknown(CURL *easy)
+{
+    // These are OpenSSL's X509_V_ERR_ codes, from DEPTH_ZERO_SELF_SIGNED_CERT on.
+    enum { FIRST_UNKNOWN = 18, LAST_UNKNOWN = 21 };
+    long reason = 0;
+    curl_easy_getinfo(easy, CURLINFO_SSL_VERIFYRESULT, &reason);
+    return reason >= FIRST_UNKNOWN && reason <= LAST_UNKNOWN;
+}
 
 // --- Responses -----------------------------------------------------------------------------------
 
@@ -56,6 +133,13 @@ static void finish(CURL *easy, CURLcode result)
              target->error[0] != '\0' ? target->error : curl_easy_strerror(result));
     target->result = result;
     curl_multi_remove_handle(target->client->multi, easy);
+    if (fall_back(target, error)) {
+        return;
+    }
+
+    if (target->first_error[0] != '\0' && is_authority_unknown(easy)) {
+        snprintf(error, sizeof error, "%s", target->first_error);
+    }
     target->on_response(target->context, (int)status, error);
 }
 
@@ -192,7 +276,7 @@ void http_client_close(struct http_client *client)
 
 // Configures the libcurl handle. CURLOPT_QUICK_EXIT keeps a timed-out request from blocking until
 // libcurl's DNS thread has finished.
-static void set_options(const struct http_target *target, const char *url, int64_t timeout_ms)
+static void set_options(const struct http_target *target, const char *url)
 {
     CURL *easy = target->easy;
     curl_easy_setopt(easy, CURLOPT_URL, url);
@@ -200,7 +284,6 @@ static void set_options(const struct http_target *target, const char *url, int64
     curl_easy_setopt(easy, CURLOPT_PROXY, "");
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, target->headers);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, target->error);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_bytes);
@@ -220,10 +303,11 @@ struct http_target *http_target_new(struct http_client *client, const char *url,
     target->client = client;
     target->on_response = on_response;
     target->context = context;
+    target->timeout_ms = timeout_ms;
     target->headers = curl_slist_append(NULL, json_type);
     snprintf(agent, sizeof agent, "actord/%s", actor_version());
     curl_easy_setopt(target->easy, CURLOPT_USERAGENT, agent);
-    set_options(target, url, timeout_ms);
+    set_options(target, url);
     return target;
 }
 
@@ -247,6 +331,9 @@ bool http_target_send(struct http_target *target, const char *json)
     target->response_bytes = 0;
     target->body[0] = '\0';
     target->error[0] = '\0';
+    target->first_error[0] = '\0';
+    target->may_fall_back = set_authorities(target);
+    curl_easy_setopt(target->easy, CURLOPT_TIMEOUT_MS, (long)target->timeout_ms);
     if (json != NULL && curl_easy_setopt(target->easy, CURLOPT_COPYPOSTFIELDS, json) != CURLE_OK) {
         return false;
     }
