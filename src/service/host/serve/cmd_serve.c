@@ -181,7 +181,8 @@ static bool start_entry(const struct server *server, struct entry *entry, const 
     if (entry->service == NULL || !define(entry->service, definition)) {
         return false;
     }
-    snprintf(entry->service->name, sizeof entry->service->name, "%s", basename(entry->lock_path));
+    const char *file = strrchr(entry->lock_path, '/') + 1;
+    snprintf(entry->service->name, sizeof entry->service->name, "%s", file);
     struct agent agent = server->agent;
     struct run_settings settings = {.kind = ROLE_STEADY,
                                     .command = "serve",
