@@ -716,7 +716,15 @@ static uint64_t shards_format_hash(void)
 
 // A mark and a field of each node follow the member list only if that field is in use, so that
 // other checkpoints keep their format. The hash that begins the shards has a longer encoding.
-enum { MINIMAL_MARK = 1, WORK_MARK, SILENCE_MARK, KEEPALIVE_MARK, IDLE_MARK, GREETING_MARK };
+enum {
+    MINIMAL_MARK = 1,
+    WORK_MARK,
+    SILENCE_MARK,
+    KEEPALIVE_MARK,
+    IDLE_MARK,
+    GREETING_MARK,
+    HOLD_MARK
+};
 
 static const struct field idle_fields[] = {
     ONE(struct engine, idleness.is_idle, AS_FLAG, 1, 0),
@@ -785,6 +793,9 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
         put_number(&out, GREETING_MARK);
         put_fields(&out, e, TABLE(greeting_fields));
     }
+    if (e->config.holds) {
+        put_number(&out, HOLD_MARK);
+    }
     put_silence(&out, e);
     for (uint32_t i = 0; i < e->nodes.count; i++) {
         if (nodes_get(&e->nodes, e->nodes.order[i])->keepalive_s != 0) {
@@ -843,6 +854,9 @@ struct engine *checkpoint_read(void *memory, void *shards, const uint8_t *bytes,
     if (in.at != in.end && *in.at == GREETING_MARK) {
         get_number(&in);
         get_fields(&in, e, TABLE(greeting_fields), 0);
+    }
+    if (in.at != in.end && *in.at == HOLD_MARK) {
+        e->config.holds = get_number(&in) == HOLD_MARK;
     }
     get_silence(&in, e);
     if (in.at != in.end && *in.at == KEEPALIVE_MARK) {

@@ -4,6 +4,7 @@
 #include "core/base/predicates.h"
 #include "core/election/handover.h"
 #include "core/election/turn_lease.h"
+#include "core/lease/candidates.h"
 #include "core/lease/lease_waits.h"
 #include "core/lease/steady.h"
 #include "core/lease/voter.h"
@@ -28,6 +29,14 @@ int64_t engine_steady_until_ns(const struct engine *e)
 }
 
 #if CORE_HAS_LEASE
+bool engine_awaits_silent_leader(const struct engine *e)
+{
+    if (!trusts_only_lease(e) || e->lease.state != LEASE_IDLE || !is_lease_candidate(e, SELF)) {
+        return false;
+    }
+    return e->now_ns < e->lease_waits.resumed_ns + e->lease_waits.missed_length_ns;
+}
+
 int64_t engine_lease_ns(const struct engine *e)
 {
     return lease_length_ns(e);

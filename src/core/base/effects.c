@@ -32,7 +32,7 @@ struct event *emit_event(struct effects *fx, enum event_type type)
     event->slot = 0;
 #if CORE_HAS_LEASE
     event->is_tentative = false;
-    event->epoch = 0;
+    event->epoch = event->notice_ns = 0;
 #endif
     event->who = NAME_NONE;
     event->value = VALUE_NULL;

@@ -56,6 +56,11 @@ int64_t lease_length_ns(const struct engine *e)
     return is_voting(e) ? earlier(length_ns, VOTING_HOLD_NS) : length_ns;
 }
 
+bool trusts_only_lease(const struct engine *e)
+{
+    return e->config.holds && !is_voting(e);
+}
+
 // --- Voting --------------------------------------------------------------------------------------
 
 bool is_voting(const struct engine *e)

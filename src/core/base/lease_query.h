@@ -32,6 +32,9 @@ int64_t steady_until_ns(const struct engine *e);
 // The length of this node's lease under the parameters in force.
 int64_t lease_length_ns(const struct engine *e);
 
+// Whether the rules of the setting `hold` apply (rules L1, L6, L9). Voting has its own.
+bool trusts_only_lease(const struct engine *e);
+
 // Whether the steady leader needs a majority of votes (rule U1).
 bool is_voting(const struct engine *e);
 

@@ -2,6 +2,7 @@
 #include "lease.h"
 
 #include "ballots.h"
+#include "base/util/lease_notice.h"
 #include "candidates.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
@@ -307,6 +308,12 @@ static void report(struct engine *e, struct effects *fx)
         emit_event(fx, lease->state == LEASE_LEADING ? EVENT_STEADY : EVENT_STOPPING);
     event->until_ns = lease->reported_ns = until_ns;
     event->epoch = lease->reported_epoch = lease->counted.epoch;
+    if (trusts_only_lease(e)) {
+        int64_t length_ns = lease_length_ns(e);
+        event->notice_ns =
+            lease_notice_ns(length_ns, e->config.lease_ns,
+                            params_heartbeat_ns(&e->params, length_ns), e->params.gap_ns);
+    }
 }
 
 // Reports a release that was sent earlier (rule U9).
@@ -441,7 +448,14 @@ static bool may_be_forced_out(const struct engine *e)
     return e->config.takeover == TAKEOVER_AT_ONCE || e->config.reports_sends;
 }
 
-// The lease is cut to two maximum latencies, because a node that starts now waits only for three
+// Whether a disconnection is no worse than a silent cut (rule L9). That needs acknowledgements
+// from a server that all members share: a Serf agent that has restarted reaches none of them.
+static bool outlasts_outage(const struct engine *e)
+{
+    return trusts_only_lease(e) && !e->config.reports_sends && !e->config.has_ghosts;
+}
+
+// Without `hold`, the lease is cut to two gaps, because a node that starts now waits only for three
 // (rule L1). Renewals that have not counted may be lost, and must not count after a reconnection.
 void lease_link_down(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
@@ -449,12 +463,16 @@ void lease_link_down(struct engine *e, enum untag_reason reason, struct effects 
     if (lease_is_linked(e)) {
         return; // rule U1
     }
-    if (reason != UNTAG_LINK || may_be_forced_out(e) || !holds_lease(e) ||
-        lease->release_ns != NEVER) {
+    bool must_end = may_be_forced_out(e) && !outlasts_outage(e);
+    if (reason != UNTAG_LINK || must_end || !holds_lease(e) || lease->release_ns != NEVER) {
         lease_abandon(e, reason, fx);
         return;
     }
-    lease->counted.end_ns = earlier(lease_until_ns(e), e->now_ns + 2 * e->params.gap_ns);
+
+    lease->counted.end_ns = lease_until_ns(e);
+    if (!outlasts_outage(e)) {
+        lease->counted.end_ns = earlier(lease->counted.end_ns, e->now_ns + 2 * e->params.gap_ns);
+    }
     lease->oldest = lease->newest = no_renewal;
     lease->successor = NODE_ABSENT;
     lease->confirm_by_ns = NEVER;

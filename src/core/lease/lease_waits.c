@@ -197,6 +197,11 @@ void lease_waits_resume(struct engine *e)
     }
     waits->resumed_ns = e->now_ns;
     waits->missed_length_ns = earlier(waits->length_ns, keepalive_ns);
+    if (trusts_only_lease(e)) {
+        // A leader that was never heard has this node's lease, but may have a longer keepalive
+        // (rule L1).
+        waits->missed_length_ns = later(waits->length_ns, lease_length_ns(e));
+    }
 }
 
 // Whether the last leader may still be alive and only the broker has failed. That leader then gets

@@ -199,6 +199,9 @@ static void note_gone(struct engine *e, const struct peer *peer, struct effects 
         is_voting(e)) {
         return;
     }
+    if (trusts_only_lease(e)) {
+        return; // the leader may not know that its connection has ended
+    }
     lease_waits_gone(e, id, peer->incarnation);
     int64_t forced_ns = later(lease_waits_end_ns(e, true), e->now_ns + e->params.gap_ns);
     if (e->lease.state == LEASE_CLAIMING && !e->lease.is_forced &&
