@@ -194,7 +194,7 @@ void mqtt_connection_report_send_only(struct actor_transport *transport, const s
              "the broker accepts messages on %s but does not deliver them; check the ACL: this "
              "user may %s",
              topic->text, rights);
-    mqtt_presence_withdraw(transport->presence);
+    mqtt_presence_send_will(transport->presence);
     mqtt_presence_down(transport->presence);
     mqtt_publish_schedule_flush(transport);
     forget_echoes(transport);

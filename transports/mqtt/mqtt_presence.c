@@ -99,6 +99,15 @@ void mqtt_presence_withdraw(struct mqtt_presence *p)
     p->is_up = false; // prevents further announcements, even in response to a query
 }
 
+void mqtt_presence_send_will(struct mqtt_presence *p)
+{
+    if (!p->config->holds) {
+        mqtt_presence_withdraw(p);
+    } else if (p->is_up && p->about != NULL) {
+        p->send(p->context, p->topic, TRANSPORT_CLOSED, strlen(TRANSPORT_CLOSED), false, 0);
+    }
+}
+
 // --- Peers ---------------------------------------------------------------------------------------
 
 static void clear(struct mqtt_presence *p, const char *name)
@@ -148,6 +157,11 @@ static void receive_announcement(struct mqtt_presence *p, const char *name, cons
         return;
     }
     memcpy(about, bytes, len);
+    if (strcmp(about, TRANSPORT_CLOSED) == 0) {
+        const struct actor_transport_peer peer = {.name = name, .about = TRANSPORT_CLOSED};
+        p->config->host_ops->peer(p->config->host, NULL, &peer);
+        return;
+    }
     // MQTT_GONE means that the node is gone. It is the will's payload on brokers that refuse an
     // empty will.
     if (strcmp(about, MQTT_GONE) == 0) {
@@ -174,7 +188,8 @@ static void receive_own_topic(struct mqtt_presence *p, const void *bytes, size_t
     memcpy(about, bytes, len);
 
     // The will of this node's previous process, for example, clears the announcement.
-    bool is_cleared = len == 0 || strcmp(about, MQTT_GONE) == 0;
+    bool is_cleared =
+        len == 0 || strcmp(about, MQTT_GONE) == 0 || strcmp(about, TRANSPORT_CLOSED) == 0;
     if (is_cleared) {
         announce(p);
     }

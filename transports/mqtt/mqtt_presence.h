@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tracks which nodes are online over MQTT (rule H1). Each node announces itself with a
-// retained message on PREFIX/@/NODE. Its MQTT will (last-will message) clears that message.
+// retained message on PREFIX/@/NODE. Its MQTT will (last-will message) clears that message,
+// or with `hold` is TRANSPORT_CLOSED and leaves the message in place.
 // This file answers queries; the host decides whom to ask, and what silence means (rule H4).
 #ifndef TRANSPORTS_MQTT_MQTT_PRESENCE_H
 #define TRANSPORTS_MQTT_MQTT_PRESENCE_H
@@ -39,6 +40,8 @@ void mqtt_presence_up(struct mqtt_presence *presence, bool has_retain);
 void mqtt_presence_down(struct mqtt_presence *presence);
 // Clears this node's presence message on the broker, if the link is up.
 void mqtt_presence_withdraw(struct mqtt_presence *presence);
+// Publishes what this node's will would, if the link is up. The node may still have a lease.
+void mqtt_presence_send_will(struct mqtt_presence *presence);
 
 // Reports that the broker has acknowledged a publish to `topic`.
 void mqtt_presence_published(struct mqtt_presence *presence, const char *topic);

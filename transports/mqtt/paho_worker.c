@@ -33,6 +33,7 @@ enum {
     WINDOW = 16,            // maximum requests awaiting a response; the broker may allow fewer
     WINDOW_QOS0 = 128,      // maximum QoS 0 publishes that are not yet written to the socket
     UNANSWERED_MAX = 256,   // timed-out requests after which the connection is closed
+    SILENT_MAX = 16,        // the same with `hold`, if no later request was answered
 };
 
 // After this time without a response, a request no longer counts toward the limit on requests in
@@ -305,6 +306,23 @@ static void expire_overdue(struct mqtt_worker *worker)
     }
 }
 
+// Whether to give up a silent server long before the keepalive would. Without `hold`, a node that
+// has only lost its signal keeps its connection, and so its membership.
+static bool is_silent(const struct mqtt_worker *worker)
+{
+    if (!worker->broker.holds) {
+        return false;
+    }
+
+    size_t count = 0;
+    const struct mqtt_item *item;
+    TAILQ_FOREACH(item, &worker->in_flight, entry)
+    {
+        count += item->unanswered && item->sent_ns > worker->answered_ns;
+    }
+    return count >= SILENT_MAX;
+}
+
 // Returns whether the connection can take another request now. The broker's Receive Maximum is
 // enforced here, because Paho stalls for up to a second when it reaches that limit. A connection
 // with too many unanswered requests cannot recover and is closed.
@@ -312,7 +330,8 @@ static bool can_submit(struct mqtt_worker *worker, const struct mqtt_item *next)
 {
     expire_overdue(worker);
     bool is_full = worker->published >= (size_t)worker->limits.receive_max;
-    if (worker->unanswered >= UNANSWERED_MAX || (is_full && worker->unconfirmed == 0)) {
+    if (worker->unanswered >= UNANSWERED_MAX || (is_full && worker->unconfirmed == 0) ||
+        is_silent(worker)) {
         post_lost(worker, MQTT_SILENT);
     }
     return worker->phase == CONNECTED &&
@@ -473,8 +492,8 @@ static bool loop_resumes(struct mqtt_worker *worker)
 }
 
 // Disconnects because the application hangs; Paho would otherwise keep the connection alive
-// forever. First clears this node's presence message, because the broker does not publish the MQTT
-// will after a clean disconnect.
+// forever. First publishes the will itself, because the broker does not do so after a clean
+// disconnect.
 static void withdraw(struct mqtt_worker *worker)
 {
     int64_t until_ns = clock_monotonic_ns() + WITHDRAW_NS;
@@ -487,7 +506,7 @@ static void withdraw(struct mqtt_worker *worker)
     worker->phase = WITHDRAWING;
     if (item != NULL) {
         item->generation = worker->generation;
-        item->retain = worker->limits.retains && !broker->is_plain;
+        item->retain = worker->limits.retains && len == 0;
         item->is_internal = broker->is_plain;
         run(worker, item);
     }

@@ -15,6 +15,8 @@ bool mqtt_broker_copy(struct mqtt_broker *copy, const struct mqtt_broker *broker
     copy->port = broker->port;
     copy->is_plain = broker->is_plain;
     copy->is_client = broker->is_client;
+    copy->holds = broker->holds;
+    memcpy(copy->will_text, broker->will_text, sizeof copy->will_text);
     copy->tls = broker->tls;
     copy->is_urgent = broker->is_urgent;
     return copy_string(&copy->host, broker->host) && copy_string(&copy->path, broker->path) &&

@@ -23,7 +23,8 @@ struct mqtt_broker {
     bool is_urgent;
     bool is_plain;  // the will is `will_text`, and not a presence record's end
     bool is_client; // a plain connection beside a link, which may receive a whole fleet
-    char will_text[PLAIN_WILL_MAX]; // "": no will
+    bool holds; // a link with `hold`: the will is `will_text` too, and silence ends a connection
+    char will_text[PLAIN_WILL_MAX]; // never retained; "": none
 };
 
 // Copies the settings and their strings into zeroed memory. Returns false when out of memory. In
