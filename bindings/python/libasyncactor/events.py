@@ -181,6 +181,7 @@ class SteadyEvent(Event):
     until: float
     term: int = 0
     epoch: int = 0  # a fencing token that grows with each steady leader
+    notice: float = 0.0  # with `hold`: how long before `until` the next renewal is overdue
 
 
 @dataclasses.dataclass(frozen=True)

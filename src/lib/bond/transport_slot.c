@@ -21,16 +21,6 @@ void transport_slot_init(struct transport_slot *slot, const struct actor_link_co
     }
 }
 
-static bool has_option(const struct actor_transport_ops *ops, const char *key)
-{
-    for (const char *const *known = ops->options; known != NULL && *known != NULL; known++) {
-        if (strcmp(*known, key) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static int reject_option(const struct actor_transport_ops *ops, const char *key, char *error_text,
                          size_t error_size)
 {
@@ -42,8 +32,8 @@ static int reject_option(const struct actor_transport_ops *ops, const char *key,
         }
     }
     bool is_broker = strcmp(ops->schemes[0], "mqtt") == 0;
-    snprintf(error_text, error_size, "URL %s: unknown option %s; allowed:%s%s", ops->schemes[0],
-             key, used > 0 ? allowed : " none",
+    snprintf(error_text, error_size, "URL %s: unknown option %s; allowed:%s%s " URL_HOLD,
+             ops->schemes[0], key, allowed,
              is_broker ? " ca cert key password-file client-id" : "");
     return ACTOR_EINVAL;
 }
@@ -102,10 +92,11 @@ int transport_slot_open(struct transport_slot *slot, const struct actor_transpor
                  url->scheme);
         return ACTOR_EINVAL;
     }
-    for (size_t i = 0; i < url->option_count; i++) {
+    for (size_t i = 0, count = 0; i < url->option_count; i++) {
         const struct url_option *option = &url->options[i];
-        slot->options[i] = (struct actor_transport_option){option->key, option->value};
-        if (!has_option(slot->ops, option->key)) {
+        if (link_config_has_option(slot->ops, option->key)) {
+            slot->options[count++] = (struct actor_transport_option){option->key, option->value};
+        } else if (strcmp(option->key, URL_HOLD) != 0) {
             return reject_option(slot->ops, option->key, error_text, error_size);
         }
     }

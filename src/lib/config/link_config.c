@@ -351,6 +351,52 @@ int actor_link_config_set_client_id(struct actor_link_config *config, const char
     return config_error_clear(&config->errors, __func__);
 }
 
+int actor_link_config_set_hold(struct actor_link_config *config, bool hold)
+{
+    if (config == NULL) {
+        return config_error_null(NULL, __func__);
+    }
+    config->wants_hold = hold;
+    config->is_hold_set = true;
+    return ACTOR_OK;
+}
+
+bool link_config_has_option(const struct actor_transport_ops *ops, const char *key)
+{
+    const char *const *known = ops != NULL ? ops->options : NULL;
+    while (known != NULL && *known != NULL && strcmp(*known, key) != 0) {
+        known++;
+    }
+    return known != NULL && *known != NULL;
+}
+
+// A custom transport may have an option of its own with the same key.
+static const char *hold_option(const struct actor_link_config *config, unsigned index)
+{
+    const char *value = url_option(&config->transports[index].url, URL_HOLD);
+    if (value == NULL || link_config_has_option(link_config_transport(config, index), URL_HOLD)) {
+        return "no";
+    }
+    return value;
+}
+
+bool actor_link_config_hold(const struct actor_link_config *config)
+{
+    if (config == NULL) {
+        return false;
+    }
+    if (config->is_hold_set) {
+        return config->wants_hold;
+    }
+
+    for (unsigned i = 0; i < config->transport_count; i++) {
+        if (strcmp(hold_option(config, i), "yes") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int actor_link_config_set_keepalive(struct actor_link_config *config, int64_t keepalive_ns)
 {
     if (config == NULL) {
@@ -557,6 +603,11 @@ static int check_transport(struct actor_link_config *config, unsigned index)
     if (ops == NULL) {
         return config_error(&config->errors, NULL,
                             "URL %s: this build has no such transport; check the spelling",
+                            url->scheme);
+    }
+    const char *hold = hold_option(config, index);
+    if (strcmp(hold, "yes") != 0 && strcmp(hold, "no") != 0) {
+        return config_error(&config->errors, NULL, "URL %s: write hold=yes or hold=no",
                             url->scheme);
     }
     if (config->transport_count > 1 && ops->encoding != ACTOR_TRANSPORT_CBOR) {

@@ -60,6 +60,7 @@ struct actor_link_config {
     char uuid[NAME_MAX_BYTES + 1];      // "": the node's name
     int64_t keepalive_ns;
     bool is_keepalive_set, is_minimal, is_metered;
+    bool is_hold_set, wants_hold;             // the setter's value, which overrides the URLs
     bool wants_minimal;                       // as set; a station is minimal too
     const struct station_ops *station;        // NULL: the node is a member
     bool wants_station, is_quiet;             // as set; either makes the node a station
@@ -86,6 +87,9 @@ struct actor_link_config {
 // Returns the transport for the scheme of URL `index`, or NULL if none exists.
 const struct actor_transport_ops *link_config_transport(const struct actor_link_config *config,
                                                         unsigned index);
+
+// Whether the transport, which may be NULL, has a URL option with this key.
+bool link_config_has_option(const struct actor_transport_ops *ops, const char *key);
 
 struct link_kind link_config_kind(const struct actor_link_config *config);
 

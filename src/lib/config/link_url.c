@@ -43,6 +43,16 @@ static const char *store_authority(struct url *url, const struct url_authority *
     return parts->port < 0 ? "the port must be 1 to 65535" : NULL;
 }
 
+const char *url_option(const struct url *url, const char *key)
+{
+    for (size_t i = 0; i < url->option_count; i++) {
+        if (strcmp(url->options[i].key, key) == 0) {
+            return url->options[i].value;
+        }
+    }
+    return NULL;
+}
+
 size_t url_peer_count(const struct url *url)
 {
     size_t count = 0;
@@ -151,6 +161,19 @@ static const char *parse_authority(struct url *url, const char *text)
     return store_authority(url, &parts);
 }
 
+// Any other '?' belongs to the path.
+static const char *parse_local(struct url *url, const char *text)
+{
+    const char *query = strstr(text, "?" URL_HOLD "=");
+    size_t len = query != NULL ? (size_t)(query - text) : strlen(text);
+    if (len >= sizeof url->address) {
+        return "the path is too long";
+    }
+    memcpy(url->address, text, len);
+    snprintf(url->text, sizeof url->text, "local:%s", text);
+    return query != NULL ? parse_options(url, query + 1) : NULL;
+}
+
 int url_parse(const char *text, struct url *url, char *error_text, size_t error_size)
 {
     size_t scheme = strcspn(text, ":");
@@ -168,11 +191,8 @@ int url_parse(const char *text, struct url *url, char *error_text, size_t error_
         problem = parse_authority(url, rest + 2);
     } else if (strcmp(url->scheme, "local") != 0) {
         problem = "'//' must follow the scheme";
-    } else if (strlen(rest) >= sizeof url->address) {
-        problem = "the path is too long";
     } else {
-        memcpy(url->address, rest, strlen(rest) + 1);
-        snprintf(url->text, sizeof url->text, "%s", text);
+        problem = parse_local(url, rest);
     }
     return problem == NULL ? 0 : fail(error_text, error_size, text, problem);
 }

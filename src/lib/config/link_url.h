@@ -12,6 +12,7 @@ enum { URL_PEERS_MAX = 32, URL_OPTIONS_MAX = 8 + URL_PEERS_MAX };
 
 #define URL_PATH "path" // the option that holds a WebSocket URL's path
 #define URL_PEER "peer" // the only option that may be repeated
+#define URL_HOLD "hold" // an option of the link, which every transport's URL may have
 
 // A query parameter.
 struct url_option {
@@ -30,9 +31,13 @@ struct url {
     struct url_option options[URL_OPTIONS_MAX];
 };
 
-// Parses "local:[PATH]" or "SCHEME://[USER[:PASSWORD]@]HOST[:PORT][?KEY=VALUE[&KEY=VALUE]...]".
-// With ws and wss, a path may precede the '?'. Returns 0, or -1 with a message in `error_text`.
+// Parses "SCHEME://[USER[:PASSWORD]@]HOST[:PORT][?KEY=VALUE[&KEY=VALUE]...]" or
+// "local:[PATH][?hold=VALUE]". With ws and wss, a path may precede the '?'. Returns 0, or -1 with a
+// message in `error_text`.
 int url_parse(const char *text, struct url *url, char *error_text, size_t error_size);
+
+// Returns the value of an option, or NULL.
+const char *url_option(const struct url *url, const char *key);
 
 // Returns the number of `peer` options.
 size_t url_peer_count(const struct url *url);

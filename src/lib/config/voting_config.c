@@ -86,16 +86,12 @@ static bool check_witness(const struct transport_settings *witness, char *error_
     }
     const struct actor_transport_info *info = actor_transport_describe(url->scheme);
     for (size_t i = 0; i < url->option_count; i++) {
-        const char *const *known = info->witness->options;
-        while (*known != NULL && strcmp(*known, url->options[i].key) != 0) {
-            known++;
-        }
-        if (*known == NULL) {
-            snprintf(error_text, size, "the witness's URL has the unknown option %s",
-                     url->options[i].key);
+        const char *key = url->options[i].key;
+        if (!link_config_has_option(info->witness, key) && strcmp(key, URL_HOLD) != 0) {
+            snprintf(error_text, size, "the witness's URL has the unknown option %s", key);
             return false;
         }
-        options[i] = (struct actor_transport_option){url->options[i].key, url->options[i].value};
+        options[i] = (struct actor_transport_option){key, url->options[i].value};
     }
     const char *problem =
         witness->client_id[0] != '\0'

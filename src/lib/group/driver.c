@@ -75,8 +75,22 @@ static bool blames_callback(struct actor *actor)
     return true;
 }
 
+static void log_first_wait(const struct actor *actor)
+{
+    int64_t lease_ns = engine_lease_ns(actor->engine);
+    link_log(actor->link, ACTOR_LOG_NOTICE,
+             "%s: no steady leader has responded, but a silent one may still have its lease of %g "
+             "s; with `hold`, this node leads only when it has been connected for %g s",
+             actor->group, (double)lease_ns / NS_PER_S,
+             (double)(lease_ns + engine_params(actor->engine)->gap_ns) / NS_PER_S);
+}
+
 static void log_note(struct actor *actor, enum note note, struct name node)
 {
+    bool has_listened = note == NOTE_JOIN_FIRST || note == NOTE_JOIN_RING;
+    if (has_listened && engine_awaits_silent_leader(actor->engine)) {
+        log_first_wait(actor);
+    }
     if (note == NOTE_SUSPENDED && blames_callback(actor)) {
         return;
     }
@@ -649,6 +663,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         // anyway: the report of its departure is not authenticated, and could be forged.
         .takeover = link->seal != NULL ? TAKEOVER_SLOT : config->takeover,
         .steady_lease_ns = config->lease_ns,
+        .holds = actor_link_config_hold(&link->config),
         .has_roster = has_roster,
         .is_minimal = link->config.is_minimal,
         .settle_ns = config->settle_ns,

@@ -175,6 +175,7 @@ void events_emit(const struct event_listener *to, const struct event *from, uint
     } else if (from->type == EVENT_STEADY || from->type == EVENT_STOPPING) {
         event.until_ns = from->until_ns;
         event.again = from->type == EVENT_STEADY && was_steady;
+        event.notice_ns = from->notice_ns;
     } else if (from->type == EVENT_UNTAG || from->type == EVENT_UNSTEADY) {
         event.reason = untag_text(from->reason);
     } else if (from->type == EVENT_SLOT) {

@@ -22,7 +22,7 @@ enum event_field_type {
 
 enum {
     FIELD_ALIAS = 1,   // another row covers the same struct member; do not copy it twice
-    FIELD_OPTIONAL = 2 // omitted from the JSON if 0 or NULL; for TEXT, INT64 and SECONDS
+    FIELD_OPTIONAL = 2 // omitted from the JSON if 0 or NULL; for TEXT and 64-bit fields
 };
 
 #define FIELD_ALL_EVENTS UINT64_MAX

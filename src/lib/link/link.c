@@ -450,6 +450,9 @@ static enum input_type presence_input(const struct actor_link *link,
     if (presence->here) {
         return INPUT_PEER_PRESENT;
     }
+    if (presence->is_closed) {
+        return INPUT_PEER_MISSING;
+    }
     return presence->is_inferred && link->ops->ghosts ? INPUT_PEER_MISSING : INPUT_PEER_GONE;
 }
 
@@ -584,6 +587,7 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
                                                   .keepalive_ns = config->keepalive_ns,
                                                   .is_encrypted = link->seal != NULL,
                                                   .is_minimal = config->is_minimal,
+                                                  .holds = actor_link_config_hold(config),
                                                   .state_directory =
                                                       directory[0] != '\0' ? directory : NULL};
     for (unsigned i = 0; i < config->transport_count; i++) {

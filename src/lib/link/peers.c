@@ -3,6 +3,7 @@
 #include "peers.h"
 #include "core/base/message.h"
 #include "core/lease/silence_times.h"
+#include "transports/transports.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -22,6 +23,7 @@ enum { PEERS_MAX = 4096 };
 //                (the node may be gone), or FROM_PACKET (the node announced itself in a packet)
 //   duplicate    another process with this name was reported, and never reported as gone
 //   confirmed    the announcement is trusted to show that the node is present (H1)
+//   closed       only the node's connection was reported as closed, so its lease may go on (L6)
 //   expired      this process has left all groups here, while its announcement stayed
 #define TEXT_KEY "text"
 #define INCARNATION_KEY "incarnation"
@@ -30,6 +32,7 @@ enum { PEERS_MAX = 4096 };
 #define LINK_KEY "link"
 #define DUPLICATE_KEY "duplicate"
 #define CONFIRMED_KEY "confirmed"
+#define CLOSED_KEY "closed"
 #define EXPIRED_KEY "expired"
 #define SERIAL_KEY "serial" // sequence number of an encrypted announcement, for ordering
 #define STALE_KEY "stale"   // true if the node has restarted since its encrypted announcement
@@ -53,22 +56,13 @@ static json_t *tags_of(const struct actor_link_config *config)
     return tags;
 }
 
-static const char *option_of(const struct url *url, const char *key)
-{
-    for (size_t i = 0; i < url->option_count; i++) {
-        if (strcmp(url->options[i].key, key) == 0) {
-            return url->options[i].value;
-        }
-    }
-    return "";
-}
-
 // Returns NULL if the host has no suitable address.
 static const char *find_local_address(const struct peers *peers, char text[INET6_ADDRSTRLEN])
 {
+    const char *interface = url_option(&peers->config->transports[0].url, "iface");
     const struct local_address_hints hints = {
         .chosen = peers->config->address,
-        .interface = option_of(&peers->config->transports[0].url, "iface"),
+        .interface = interface != NULL ? interface : "",
         .other_end = peers->ops->other_end(peers->context),
     };
     local_address_select(&hints, text);
@@ -244,15 +238,17 @@ static bool is_kept(const struct peers *peers, const json_t *known)
     return peers->is_checked && known != NULL && link >= 0 && link != (json_int_t)peers->downs;
 }
 
-static void remove_peer(struct peers *peers, const char *name)
+static void remove_peer(struct peers *peers, const char *name, bool is_closed)
 {
     const json_t *known = json_object_get(peers->known, name);
     // The node may have restarted since a kept entry was stored.
     uint64_t incarnation = is_kept(peers, known) ? 0 : incarnation_of(known);
     json_int_t link = json_integer_value(json_object_get(known, LINK_KEY));
     bool is_inferred = known != NULL && link >= 0 && link != (json_int_t)peers->downs;
-    notify(peers, (struct peers_presence){
-                      .name = name, .incarnation = incarnation, .is_inferred = is_inferred});
+    notify(peers, (struct peers_presence){.name = name,
+                                          .incarnation = incarnation,
+                                          .is_inferred = is_inferred,
+                                          .is_closed = is_closed});
     json_object_del(peers->known, name); // delete last: notify() may still read the entry
 }
 
@@ -296,7 +292,8 @@ void peers_remove_unreported(struct peers *peers)
     forget_unwatched(peers);
     while ((unreported = find_unreported(peers)) != NULL) {
         snprintf(name, sizeof name, "%s", unreported); // copy: remove_peer() frees the key
-        remove_peer(peers, name);
+        const json_t *known = json_object_get(peers->known, name);
+        remove_peer(peers, name, json_is_true(json_object_get(known, CLOSED_KEY)));
     }
 }
 
@@ -309,7 +306,7 @@ static void on_report_timeout(uv_timer_t *timer)
 // Removes a node that the transport has reported as gone (rule H1). If two processes have
 // used the name, the report may concern either. The removal then waits for a timeout, so that the
 // surviving process can announce itself again.
-static void remove_or_doubt(struct peers *peers, const char *name)
+static void remove_or_doubt(struct peers *peers, const char *name, bool is_closed)
 {
     json_t *known = json_object_get(peers->known, name);
     json_object_del(peers->asked, name);
@@ -317,12 +314,13 @@ static void remove_or_doubt(struct peers *peers, const char *name)
     bool is_repeated = known != NULL && strcmp(name, peers->doubted) == 0;
     bool is_ambiguous = is_repeated || json_is_true(json_object_get(known, DUPLICATE_KEY));
     if (!is_ambiguous || is_kept(peers, known)) {
-        remove_peer(peers, name);
+        remove_peer(peers, name, is_closed);
         return;
     }
 
     snprintf(peers->doubted, sizeof peers->doubted, "%s", name);
     json_object_set_new(known, LINK_KEY, json_integer(IN_DOUBT));
+    json_object_set_new(known, CLOSED_KEY, json_boolean(is_closed));
     if (!uv_is_active((uv_handle_t *)&peers->timer)) {
         uv_timer_start(&peers->timer, on_report_timeout, REPORT_TIMEOUT_MS, 0);
     } else if (uv_timer_get_due_in(&peers->timer) < REPORT_TIMEOUT_MIN_MS) {
@@ -541,7 +539,8 @@ void peers_on_report(struct peers *peers, const char *group,
     if (group != NULL) {
         on_group_report(peers, group, peer);
     } else if (!peer->here) {
-        remove_or_doubt(peers, peer->name);
+        bool is_closed = peer->about != NULL && strcmp(peer->about, TRANSPORT_CLOSED) == 0;
+        remove_or_doubt(peers, peer->name, is_closed);
     } else if (peer->about != NULL) {
         store_and_notify(peers, peer->name, peer->about);
     }

@@ -19,6 +19,7 @@ struct peers_presence {
     uint64_t incarnation; // 0: unknown
     bool here;
     bool is_inferred;  // the node is gone only in that the transport has not reported it again
+    bool is_closed;    // the node is gone, but has `hold`, so its lease may go on (rule L6)
     const char *group; // the group to notify; NULL: the groups listed in `about`
     // The node's metadata, which lists its groups; NULL: notify all groups.
     const struct json_t *about;

@@ -94,6 +94,7 @@ static int open_link(struct stand_in *stand_in)
     config->tag_count = 0;
     actor_link_config_set_tag(config, "actord-station", "true");
     actor_link_config_set_minimal(config, true);
+    actor_link_config_set_hold(config, false); // it never leads, so its will may clear its record
     actor_link_config_set_log(config, own->log_level, on_log, stand_in->station_link);
     if (own->transports[0].client_id[0] != '\0') {
         snprintf(config->transports[0].client_id, CLIENT_ID_MAX + 1, "%.*s" CLIENT_ID_SUFFIX,
