@@ -68,6 +68,7 @@ static void begin(struct role *role, const json_t *event, int64_t now_ns)
     role->ends_ns = MAX(until_ns, time_of(event, "ends"));
     role->span_ns = MAX(role->span_ns, until_ns - now_ns);
     role->turn_ns = MAX(role->turn_ns, role->ends_ns - now_ns);
+    role->notice_ns = time_of(event, "notice");
     role->fence = fence != 0 ? fence : role->fence;
     role->epoch = role->kind == ROLE_STEADY ? number_of(event, "epoch") : 0;
     apply_slot(role, event, now_ns);
@@ -199,6 +200,9 @@ static struct deadline deadline_of(const struct role_control *control, const str
         bool fits = role->turn_ns == 0 || deadline.grace_ns < role->turn_ns - deadline.gap_ns / 4;
         int64_t notice_ns = fits ? deadline.grace_ns : role->turn_ns / 2;
         deadline.notice_ns = notice_ns - (role->ends_ns - role->until_ns);
+    } else {
+        // A longer notice would stop the command before an ordinary renewal (rule L9).
+        deadline.notice_ns = MIN(deadline.grace_ns, role->notice_ns);
     }
     return deadline;
 }

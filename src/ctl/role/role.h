@@ -17,18 +17,19 @@ enum role_type { ROLE_STEADY, ROLE_TURN, ROLE_LOCK };
 // `gap_ns`. Points in time are on CLOCK_BOOTTIME.
 struct role {
     enum role_type kind;
-    char group[65];   // the first group that the agent has reported; "": none yet
-    bool is_strict;   // the group uses Raft
-    bool is_held;     // this node currently has the leadership or lock
-    int64_t until_ns; // the command must be dead by this time; kept after the role has ended
-    int64_t gap_ns;   // the group's maximum message latency (--gap)
-    int64_t span_ns;  // longest remaining lease time seen in any event; 0: no event yet
-    int64_t ends_ns;  // planned end of the turn; may be later than `until_ns`
-    int64_t turn_ns;  // longest time until `ends_ns` seen in any event
-    int64_t slot;     // sequence number of the latest leader rotation; 0: none
-    int64_t view;     // identifies the member list; 0 while membership is changing
-    int64_t fence;    // fencing token: the Raft term or the lock's token; 0: none
-    int64_t epoch;    // fencing token of the steady leader; 0: none
+    char group[65];    // the first group that the agent has reported; "": none yet
+    bool is_strict;    // the group uses Raft
+    bool is_held;      // this node currently has the leadership or lock
+    int64_t until_ns;  // the command must be dead by this time; kept after the role has ended
+    int64_t gap_ns;    // the group's maximum message latency (--gap)
+    int64_t span_ns;   // longest remaining lease time seen in any event; 0: no event yet
+    int64_t ends_ns;   // planned end of the turn; may be later than `until_ns`
+    int64_t turn_ns;   // longest time until `ends_ns` seen in any event
+    int64_t notice_ns; // how long before `until_ns` a renewal is overdue; 0: unknown
+    int64_t slot;      // sequence number of the latest leader rotation; 0: none
+    int64_t view;      // identifies the member list; 0 while membership is changing
+    int64_t fence;     // fencing token: the Raft term or the lock's token; 0: none
+    int64_t epoch;     // fencing token of the steady leader; 0: none
 };
 
 // Updates the role from one of the agent's events (doc/api.md), received at `now_ns`. A malformed
