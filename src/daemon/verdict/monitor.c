@@ -214,6 +214,19 @@ static void publish(struct agent_group *group)
     json_decref(event);
 }
 
+// A holder waits a lease for each new leader, and the one line does so after each reconnection.
+static int64_t awaited_lease_ns(const struct agent_group *group)
+{
+    const struct settings *settings = group->agent->settings;
+    if (group->settings->is_strict || actor_config_voters(group->settings->config) > 0) {
+        return 0;
+    }
+    if (settings->command == NULL && !actor_link_config_hold(settings->link)) {
+        return 0;
+    }
+    return actor_config_steady_time(group->settings->config, ACTOR_TIME_LEASE);
+}
+
 static struct verdict_timing timing_of(const struct agent_group *group)
 {
     const struct group_state *state = &group->state;
@@ -221,6 +234,7 @@ static struct verdict_timing timing_of(const struct agent_group *group)
     int64_t delay_ns = MAX(DELAY_MIN_NS, 4 * step_ns);
     return (struct verdict_timing){.now_ns = clock_boottime_ns(),
                                    .delay_ns = delay_ns,
+                                   .lease_ns = awaited_lease_ns(group),
                                    .election_ns =
                                        MAX(delay_ns, state->cycle_ns + 4 * state->gap_ns)};
 }

@@ -222,9 +222,13 @@ static int64_t delay_of(const struct verdict *verdict, enum cause cause,
     if (cause == CAUSE_HOSTS_DIFFER) {
         return EDITING_NS;
     }
-    return kinds[cause].is_proven                           ? 0
-           : cause == CAUSE_NO_LEADER && !verdict->is_known ? timing->election_ns
-                                                            : timing->delay_ns;
+    if (cause == CAUSE_NO_LEADER && !verdict->is_known) {
+        return timing->election_ns + timing->lease_ns;
+    }
+    if (cause == CAUSE_NO_LEADER || cause == CAUSE_SERVICE_DOWN) {
+        return timing->delay_ns + timing->lease_ns;
+    }
+    return kinds[cause].is_proven ? 0 : timing->delay_ns;
 }
 
 // Whether to adopt a sentence. A changed one must last first, so that hooks do not run for each

@@ -120,6 +120,7 @@ struct verdict_timing {
     int64_t now_ns;
     int64_t delay_ns;    // longer than a hand-over, a failover and a restart
     int64_t election_ns; // replaces `delay_ns` for the first leader after this node has joined
+    int64_t lease_ns;    // added for a missing leader or service, where the rules wait a lease
 };
 
 struct verdict_changes {
