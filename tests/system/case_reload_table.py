@@ -250,6 +250,7 @@ ROWS: dict[str, Callable[[World], Row]] = {
     "keepalive": plain("9", "0"),
     "key-file": lambda world: Row(secret_row(world).changed, file_with(world, "broken", "no key")),
     "client-id": login_row("chosen", "as chosen"),
+    "hold": plain("true", "perhaps"),
     "takeover": plain("slot", "sometimes"),
     "voters": plain("a", quoted("a", "a"), effect=shows("voting", "redundancy", value="reduced")),
     "witness": plain(quoted("mqtt://127.0.0.1:1"), quoted("udp://127.0.0.1")),

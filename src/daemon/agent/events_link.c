@@ -86,6 +86,10 @@ enum status events_link_open(struct events_link **result, struct agent *agent)
         actor_link_config_set_prefix(config, actor_link_prefix(agent->link));
         actor_link_config_set_metered(config, settings->is_metered);
         actor_link_config_set_minimal(config, settings->is_minimal);
+        // This connection may be on the group's broker, where its will concerns the same name.
+        if (actor_link_config_hold(settings->link)) {
+            actor_link_config_set_hold(config, true);
+        }
         if (settings->keepalive_ns > 0) {
             actor_link_config_set_keepalive(config, settings->keepalive_ns);
         }

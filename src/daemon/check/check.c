@@ -5,6 +5,7 @@
 #include "daemon/modules/modules.h"
 
 #include "base/util/time_units.h"
+#include "check_lease.h"
 #include "check_members.h"
 #include "check_station.h"
 #include "check_strict.h"
@@ -87,13 +88,17 @@ static void print_group(const struct settings *settings, const struct group_sett
     unsigned voters = actor_config_voters(config);
     bool has_leader = !settings->is_minimal || !group->never_leads;
     if (has_leader) {
-        print_failover(is_prompt && voters == 0 ? prompt_ns : silent_ns, silent_ns, prompt_ns);
+        bool ends_early = voters == 0 && check_lease_ends_early(settings, group);
+        print_failover(ends_early ? prompt_ns : silent_ns, silent_ns, prompt_ns);
     } else {
         printf("  no steady leader under the profile minimal; `never = false` enables it\n");
     }
     if (watchdog_ns > 0) {
         printf("  the first two bounds include %g s for the old leader's watchdog\n",
                seconds(watchdog_ns));
+    }
+    if (has_leader && voters == 0) {
+        check_lease_print(settings, group);
     }
     check_voting_print(settings, group);
     printf("  idle packets: %.1f per second%s\n",
@@ -314,6 +319,7 @@ bool check_run(const struct settings *settings)
     check_warn_if_unconfigured(settings);
     check_strict_warn(settings);
     check_voting_warn(settings);
+    check_lease_warn(settings);
     for (int i = 0; i < settings->group_count; i++) {
         if (settings->is_station) {
             check_station_print(settings, &settings->groups[i]);

@@ -158,7 +158,7 @@ static void print_setting(const struct option_def *setting)
 static const struct {
     const char *title, *names;
 } headings[] = {
-    {"Common options", "transport group name profile grace config check"},
+    {"Common options", "transport group name profile hold grace config check"},
     {"Membership and stations",
      "stations watch expected ask-after leave-after states summary stations-max forget "
      "away report-every tag address uuid"},

@@ -422,6 +422,11 @@ const struct option_def options_table[] = {
      .help = "MQTT client identifier, 1 to 120 bytes; must be unique on the broker",
      .default_value = "actord-NAME- and a random number",
      .link_text = actor_link_config_set_client_id},
+    {.name = "hold",
+     .type = SWITCH,
+     .help = "let only the lease end the steady role: a leader outlasts a short outage, and a "
+             "start or a takeover after a crash waits a whole lease; use the same on all members",
+     .set_value = option_set_hold},
     {.name = "takeover",
      .type = WORD,
      .is_per_group = true,

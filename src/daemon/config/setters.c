@@ -91,6 +91,12 @@ const char *option_set_value(const struct option_value *value)
     return group_error(value->group, actor_config_set_value(value->group->config, value->text));
 }
 
+const char *option_set_hold(const struct option_value *value)
+{
+    actor_link_config_set_hold(value->settings->link, value->is_on);
+    return NULL;
+}
+
 const char *option_set_takeover(const struct option_value *value)
 {
     struct group_settings *group = value->group;

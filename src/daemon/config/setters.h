@@ -10,6 +10,7 @@ const char *option_set_group(const struct option_value *value);
 const char *option_set_lease(const struct option_value *value);
 const char *option_set_params_version(const struct option_value *value);
 const char *option_set_value(const struct option_value *value);
+const char *option_set_hold(const struct option_value *value);
 const char *option_set_takeover(const struct option_value *value);
 const char *option_add_voter(const struct option_value *value);
 const char *option_set_witness(const struct option_value *value);

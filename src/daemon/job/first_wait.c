@@ -79,7 +79,8 @@ static void on_part(void *self, struct agent_group *group)
 static enum status open_wait(struct agent *agent, void **self)
 {
     static uv_timer_t timer;
-    if (agent->settings->command != NULL) {
+    // With `hold`, the engine itself waits a whole lease.
+    if (agent->settings->command != NULL && !actor_link_config_hold(agent->settings->link)) {
         uv_timer_init(actor_link_loop(agent->link), &timer);
         *self = &timer;
     }

@@ -117,7 +117,7 @@ static void describe_group(const struct discovery *discovery, struct actor_link 
 }
 
 // Publishes the connectivity sensor of this node. The node's will replaces the JSON object on the
-// state topic by an empty or a one-byte message. The timeout serves brokers that publish no will.
+// state topic by a message of at most six bytes. The timeout serves brokers that publish no will.
 static void describe_node(struct actor_link *link)
 {
     const char *prefix = actor_link_prefix(link), *node = actor_link_name(link);
@@ -125,7 +125,7 @@ static void describe_node(struct actor_link *link)
     describe(link, "binary_sensor", id.text, "",
              json_pack("{s:s, s:s++, s:s, s:i, s:s, s:o}", "name", "Connection", "state_topic",
                        prefix, "/@/", node, "value_template",
-                       "{{ 'ON' if value | length > 1 else 'OFF' }}", "off_delay",
+                       "{{ 'ON' if value | length > 6 else 'OFF' }}", "off_delay",
                        PRESENCE_TIMEOUT_S, "device_class", "connectivity", "device",
                        homeassistant_device("node", id.text, node)));
 }

@@ -78,7 +78,7 @@ static bool describe(struct name_sensors *self, const char *type, const char *id
                                      "json_attributes_template", "{{ value or '{}' }}",
                                      "availability_topic", actor_link_prefix(self->link), "/@/",
                                      actor_link_name(self->link), "availability_template",
-                                     "{{ 'online' if value | length > 1 else 'offline' }}"));
+                                     "{{ 'online' if value | length > 6 else 'offline' }}"));
     char *text = json_dumps(config, JSON_COMPACT);
     bool is_sent = text != NULL && publish(self, type, id, text);
     free(text);

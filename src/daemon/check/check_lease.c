@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: MIT
+#include "check_lease.h"
+
+#include "base/util/lease_notice.h"
+#include "base/util/time_units.h"
+#include "daemon/base/log.h"
+#include "daemon/config/raw_values.h"
+
+#include "asyncactor/transport.h"
+#include "asyncactor/voting.h"
+
+#include <stdio.h>
+#include <sys/param.h>
+
+#define KEEPALIVE_DEFAULT_NS (5 * NS_PER_S)
+#define RECONNECTION_NS (1200 * NS_PER_MS) // from the broker's return to an acknowledged heartbeat
+#define KILL_MARGIN_NS (50 * NS_PER_MS)    // as in ctl/role/deadline.c
+
+struct lease_times {
+    int64_t gap_ns, lease_ns;
+    int64_t left_ns;   // of the lease, just before a renewal
+    int64_t notice_ns; // the longest grace that fits
+    int64_t grace_ns;
+    bool is_keepalive_shorter;
+};
+
+static const struct actor_transport_info *transport_of(const struct settings *settings)
+{
+    const char *url = raw_values_text(settings->raw_values, "transport");
+    return actor_transport_describe(url != NULL ? url : "local:");
+}
+
+static struct lease_times times_of(const struct settings *settings,
+                                   const struct group_settings *group)
+{
+    struct actor_times times;
+    actor_config_times(group->config, &times);
+    int64_t gap_ns = times.gap_ns;
+    int64_t lease_ns = actor_config_steady_time(group->config, ACTOR_TIME_LEASE);
+    int64_t heartbeat_ns = actor_config_steady_time(group->config, ACTOR_TIME_HEARTBEAT);
+    int64_t keepalive_ns = 0;
+    if (transport_of(settings)->ops->proves) {
+        keepalive_ns = settings->keepalive_ns > 0 ? settings->keepalive_ns : KEEPALIVE_DEFAULT_NS;
+    }
+
+    // A leader with a command renews a short lease more often (rule L3).
+    int64_t interval_ns = MIN(heartbeat_ns, lease_ns - gap_ns / 10 * 17);
+    int64_t notice_ns = lease_notice_ns(lease_ns, keepalive_ns, heartbeat_ns, gap_ns);
+    int64_t grace_ns = settings->grace_ns >= 0 ? settings->grace_ns : gap_ns;
+    return (struct lease_times){.gap_ns = gap_ns,
+                                .lease_ns = lease_ns,
+                                .left_ns = lease_span_ns(lease_ns, keepalive_ns) - interval_ns,
+                                .notice_ns = notice_ns,
+                                .is_keepalive_shorter = keepalive_ns > 0 && keepalive_ns < lease_ns,
+                                // Only the runner knows the grace of any other command.
+                                .grace_ns = settings->command != NULL ? grace_ns : notice_ns};
+}
+
+// Converts to seconds, rounded down to a tenth.
+static double at_least(int64_t ns)
+{
+    int64_t tenths = ns / (100 * NS_PER_MS);
+    return (double)tenths / 10;
+}
+
+bool check_lease_ends_early(const struct settings *settings, const struct group_settings *group)
+{
+    if (settings->lacks_crash_detection || settings->is_encrypted) {
+        return false;
+    }
+    return group->takeover == ACTOR_TAKEOVER_AT_ONCE && !actor_link_config_hold(settings->link);
+}
+
+// Assumes that the outage begins just before a heartbeat (rule L9).
+static int64_t outage_ns(const struct settings *settings, const struct group_settings *group)
+{
+    const struct lease_times times = times_of(settings, group);
+    if (actor_link_config_hold(settings->link)) {
+        int64_t stop_ns = KILL_MARGIN_NS + MIN(times.grace_ns, times.notice_ns);
+        return times.left_ns - MAX(stop_ns, times.gap_ns / 4) - RECONNECTION_NS;
+    }
+    if (check_lease_ends_early(settings, group)) {
+        return 0;
+    }
+    return MIN(times.left_ns, 2 * times.gap_ns) - times.gap_ns / 4 - RECONNECTION_NS;
+}
+
+void check_lease_print(const struct settings *settings, const struct group_settings *group)
+{
+    const struct lease_times times = times_of(settings, group);
+    bool holds = actor_link_config_hold(settings->link);
+    int64_t wait_ns = (holds ? times.lease_ns : 2 * times.gap_ns) + times.gap_ns;
+    printf("  first start: %g s after connecting\n", (double)wait_ns / NS_PER_S);
+
+    if (transport_of(settings)->set_pace == NULL || settings->added_link_count > 0) {
+        return; // the job does not depend on one broker
+    }
+    double outage = at_least(outage_ns(settings, group));
+    if (outage > 0) {
+        printf("  outage of the broker that the job outlasts: %g s\n", outage);
+    } else {
+        printf("  outage of the broker that the job outlasts: none; that needs %s\n",
+               holds ? "a longer lease or keepalive" : "--hold");
+    }
+}
+
+void check_lease_warn(const struct settings *settings)
+{
+    const struct group_settings *group = &settings->groups[0];
+    if (settings->command == NULL || !actor_link_config_hold(settings->link)) {
+        return;
+    }
+    if (group->is_strict || actor_config_voters(group->config) > 0) {
+        return;
+    }
+
+    const struct lease_times times = times_of(settings, group);
+    int64_t fitting_ns = MAX(times.notice_ns, times.gap_ns / 4 - KILL_MARGIN_NS);
+    if (times.grace_ns > fitting_ns) {
+        log_printf(ACTOR_LOG_WARNING,
+                   "the grace of %g s does not fit into the lease of %g s, so in an outage the "
+                   "command is killed %g s after its SIGTERM; lower --grace, or raise %s",
+                   (double)times.grace_ns / NS_PER_S, (double)times.lease_ns / NS_PER_S,
+                   at_least(fitting_ns), times.is_keepalive_shorter ? "--keepalive" : "--lease");
+    }
+}
