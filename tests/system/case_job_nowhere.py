@@ -161,6 +161,21 @@ def runner_names_the_implied_never(world: World) -> None:
     check(once.returncode == 75 and not once.stderr, once)
 
 
+@case(seconds=60, timing=DEFAULTS)
+def monitor_is_not_told_to_lead(world: World) -> None:
+    """In an outage of the service, an explicit `never` gets no advice to remove it, whatever the profile."""
+    world.start_broker()
+    host = start_host(world, "x")
+    world.await_event("steady", 15)
+    monitors = [start_agent(world, "y", "--never"), start_agent(world, "z", *MINIMAL, "--never")]
+    wait_until(now() + 2 * DEFAULTS.cycle)
+    host.kill()
+    for monitor in monitors:
+        cause = world.wait("no-leader", 30, lambda monitor=monitor: causes_of(monitor).get("no-leader"))
+        check("no member can lead" in cause["sentence"], cause)
+        check("never = false" not in cause["sentence"] + cause["remedy"], cause)
+
+
 @case(seconds=120, timing=DEFAULTS)
 def program_that_can_take_the_service_is_named(world: World) -> None:
     """Agents, passive programs and those with `never` do not count, and the cause sends no incident."""

@@ -4,6 +4,7 @@
 
 #include "asyncactor/client.h"
 #include "base/os/clock.h"
+#include "daemon/config/raw_values.h"
 
 #include "asyncactor/voting.h"
 
@@ -53,6 +54,22 @@ bool agent_group_never_leads(const struct agent_group *group)
 {
     return group->settings->never_leads ||
            actor_config_non_voter(group->settings->config, group->agent->settings->link) != NULL;
+}
+
+bool agent_group_is_never_implied(const struct agent_group *group)
+{
+    const struct settings *settings = group->agent->settings;
+    if (!settings->is_minimal || settings->is_station || !group->settings->never_leads) {
+        return false;
+    }
+    for (int i = 0; i < settings->raw_values->count; i++) {
+        const struct raw_value *raw = &settings->raw_values->all[i];
+        if (strcmp(raw->setting->name, "never") == 0 &&
+            raw_values_is_effective(settings->raw_values, raw, group->settings->name)) {
+            return raw->rank == FROM_PROFILE;
+        }
+    }
+    return false;
 }
 
 const struct health_check *agent_group_failing_check(const struct agent_group *group)

@@ -30,6 +30,8 @@ int agent_group_away(struct agent_group *group, int64_t away_ns);
 
 // Whether this node has the setting `never`, or is missing from the voters.
 bool agent_group_never_leads(const struct agent_group *group);
+// Whether only the profile minimal keeps this member from leading.
+bool agent_group_is_never_implied(const struct agent_group *group);
 // Returns a health check that fails, preferably a required one, or NULL.
 const struct health_check *agent_group_failing_check(const struct agent_group *group);
 // Returns the name of the steady leader, or NULL if there is none or its lease has ended.

@@ -249,23 +249,6 @@ static json_t *describe_uses(const struct agent_group *group, bool has_service)
                      has_service || has_leader || !settings->never_leads);
 }
 
-// Whether only the profile minimal keeps this member from leading.
-static bool is_never_implied(const struct agent_group *group)
-{
-    const struct settings *settings = group->agent->settings;
-    if (!settings->is_minimal || settings->is_station || !group->settings->never_leads) {
-        return false;
-    }
-    for (int i = 0; i < settings->raw_values->count; i++) {
-        const struct raw_value *raw = &settings->raw_values->all[i];
-        if (strcmp(raw->setting->name, "never") == 0 &&
-            raw_values_is_effective(settings->raw_values, raw, group->settings->name)) {
-            return raw->rank == FROM_PROFILE;
-        }
-    }
-    return false;
-}
-
 json_t *api_state_json(const struct api_state *state, const struct agent_group *group)
 {
     static const char *const slot_keys[] = {"slot", "ring", NULL};
@@ -296,7 +279,7 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
         json_object_set_new(object, "quiet", json_boolean(group->agent->settings->is_quiet));
     }
     json_object_set_new(object, "stopping", json_boolean(group->is_stopping));
-    json_object_set_new(object, "implied_never", json_boolean(is_never_implied(group)));
+    json_object_set_new(object, "implied_never", json_boolean(agent_group_is_never_implied(group)));
     json_object_set_new(object, "stations", register_count_stations(group));
     json_object_set_new(object, "names", register_counts_json(group));
     json_object_set_new(object, "outdated", json_string(register_doubt(group)));

@@ -231,6 +231,7 @@ static void collect_self(struct collected_facts *collected, const struct agent_g
         facts->is_check_optional = check->is_optional;
     }
     facts->is_minimal = group->agent->settings->is_minimal;
+    facts->is_never_implied = agent_group_is_never_implied(group);
     // A leader that is stopping its service still holds the lease.
     facts->leader = group->is_stopping ? self->name : agent_group_steady_leader(group);
     if (check != NULL && check->is_exclusive && facts->leader != NULL) {

@@ -80,10 +80,11 @@ static bool uses_only_turns(const struct facts *facts)
     return facts->members[0].is_observer && (facts->has_turn_holder || facts->is_minimal);
 }
 
+// An explicit `never`, such as a monitor's, is no mistake.
 static void name_never(const struct facts *facts, struct causes *causes)
 {
     const struct verdict_member *self = &facts->members[0];
-    if (self->is_observer && !self->is_passive && !self->is_nonvoter) {
+    if (facts->is_never_implied && !self->is_passive && !self->is_nonvoter) {
         causes_add(causes, CAUSE_NO_LEADER, "this host needs `never = false` to lead");
         causes->leader_remedy = "set `never = false` on the hosts that may lead, since the profile "
                                 "minimal implies `never`; or repair a member that may";
