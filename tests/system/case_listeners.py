@@ -5,11 +5,14 @@ import signal
 
 from case_presence import check_said
 from cases import case
-from clock import check, now, wait_until
+from clock import check, check_duration, now, wait_until
 from ctl import ctl, start_agent
 from member_program import await_leader, await_verdict, start_listener
-from processes import ACTORD, redirected
+from processes import ACTORD, Node, redirected
+from proxy import Proxy
 from world import DEFAULTS, World
+
+LEASE = 3.0
 
 
 @case(seconds=30, timing=DEFAULTS)
@@ -74,3 +77,53 @@ def minimal_group_lacks_no_leader(world: World) -> None:
     await_verdict(world, agent, "without a steady leader")
     wait_until(now() + 8 * world.timing.cycle)
     check(not agent.said("no steady leader") and ctl(agent, "check").returncode == 0, agent.log)
+
+
+def calls_of(display: Node) -> list[str]:
+    return [line[len("callback:") :].strip() for line in list(display.log) if line.startswith("callback:")]
+
+
+def await_calls(world: World, display: Node, seconds: float, *names: str) -> None:
+    since = now()
+    world.wait(f"the calls {names}", seconds, lambda: len(calls_of(display)) >= len(names))
+    check(calls_of(display) == list(names), display.log)
+    check_duration(now() - since, seconds, f"the last of {names} came after {now() - since:.1f} s")
+
+
+def start_leader_and_display(world: World) -> tuple[Node, Node]:
+    leader = start_agent(world, "x", "--profile", "minimal", "--never=false", "--lease", str(LEASE))
+    display = start_listener(world, "a", "display")
+    await_calls(world, display, 30, "x")
+    return leader, display
+
+
+@case(seconds=60, timing=DEFAULTS)
+def callback_reports_the_end_of_a_lease(world: World) -> None:
+    """A program that gets no event learns that a frozen leader's lease has ended. A healthy leader causes no call."""
+    world.start_broker()
+    leader, display = start_leader_and_display(world)
+    # After this turn has begun, the display gets no event for most of a cycle.
+    turn = world.await_event("tag", 4 * DEFAULTS.cycle, after=now() + DEFAULTS.cycle, node=leader)
+    wait_until(turn.mono + 0.5)
+    leader.send(signal.SIGSTOP)
+    await_calls(world, display, LEASE + 0.5, "x", "")
+    leader.send(signal.SIGCONT)
+    await_calls(world, display, 20, "x", "", "x")
+
+
+@case(seconds=40, timing=DEFAULTS)
+def callback_reports_a_late_heartbeat(world: World) -> None:
+    """A program that is cut off forgets the leader with its lease, and names it again at its next heartbeat."""
+    proxy = Proxy(world.start_broker().port)
+    world.stack.callback(proxy.close)
+    world.urls["a"] = proxy.url
+    _, display = start_leader_and_display(world)
+    names = ["x"]
+    for _ in range(3):
+        wait_until(now() + LEASE)
+        proxy.cut()
+        names.append("")
+        await_calls(world, display, LEASE + 0.5, *names)
+        proxy.heal()
+        names.append("x")
+        await_calls(world, display, 1, *names)

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // listener NAME URL [KIND [GROUP]]: a program of actor_join(), by default in the group "g". It
 // prints the steady leader when that changes. After SIGUSR1 it calls actor_may_act() for no time,
-// and after SIGUSR2 for 6 s. `kinds` lists its settings.
+// and after SIGUSR2 for 6 s. `kinds` lists its settings. The kind "threads" ends its main thread.
 #include <asyncactor/member.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +14,13 @@ static void ignore(void *context, const char *name, bool is_self)
     (void)context;
     (void)name;
     (void)is_self;
+}
+
+static void print(void *context, const char *name, bool is_self)
+{
+    (void)context;
+    (void)is_self;
+    fprintf(stderr, "callback: %s\n", name);
 }
 
 static void block(void *context, const char *name, bool is_self)
@@ -34,6 +42,8 @@ static const struct {
     {"competing", {.leader = ignore}},
     {"leased", {.lease = 3}},
     {"watching", {.leader = ignore, .lease = 3, .never = true}},
+    {"display", {.leader = print, .minimal = true, .lease = 3, .never = true}},
+    {"threads", {.leader = print}},
     {"blocking", {.leader = block, .lease = 3}},
 };
 
@@ -59,6 +69,9 @@ int main(int argc, char **argv)
     const char *kind = argc > 3 ? argv[3] : "member";
     const char *group = argc > 4 ? argv[4] : "g";
     struct actor *actor = argc >= 3 ? join(argv[1], argv[2], kind, group) : NULL;
+    if (actor != NULL && strcmp(kind, "threads") == 0) {
+        pthread_exit(NULL);
+    }
     while (actor != NULL) {
         int number = sigtimedwait(&signals, NULL, &(struct timespec){.tv_nsec = 50000000});
         if (number == SIGTERM) {

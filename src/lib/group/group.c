@@ -218,24 +218,32 @@ static bool may_hand_over(const struct link_group *handle)
 
 static int64_t deadline_ns(const struct link_group *handle)
 {
-    const struct confirmed_events *confirmed = ((const struct actor *)handle)->confirmed;
+    const struct actor *actor = (const struct actor *)handle;
+    const struct confirmed_events *confirmed = actor->confirmed;
+    int64_t leader_ns = leader_watch_deadline_ns(actor);
     int64_t engine_ns = sealed_deadline_ns(handle);
     int64_t confirmed_ns = confirmed != NULL ? confirmed_events_deadline_ns(confirmed) : NEVER;
-    return MIN(engine_ns, confirmed_ns);
+    int64_t reports_ns = MIN(confirmed_ns, leader_ns);
+    return MIN(engine_ns, reports_ns);
 }
 
 static void step(struct link_group *handle, const struct input *input)
 {
-    struct confirmed_events *confirmed = actor_of(handle)->confirmed;
-    if (confirmed == NULL || input->type != INPUT_TIMER) {
+    struct actor *actor = actor_of(handle);
+    struct confirmed_events *confirmed = actor->confirmed;
+    bool has_other_deadlines = confirmed != NULL || actor->leader_watch.on_change != NULL;
+    if (!has_other_deadlines || input->type != INPUT_TIMER) {
         sealed_on_input(handle, input);
         return;
     }
     if (sealed_deadline_ns(handle) <= input->now_ns) {
         sealed_on_input(handle, input);
     }
-    if (confirmed_events_deadline_ns(confirmed) <= input->now_ns) {
+    if (confirmed != NULL && confirmed_events_deadline_ns(confirmed) <= input->now_ns) {
         confirmed_events_run(confirmed);
+    }
+    if (leader_watch_deadline_ns(actor) <= input->now_ns) {
+        leader_watch_run(actor);
     }
 }
 

@@ -7,6 +7,7 @@
 #include "events.h"
 #include "explain.h"
 #include "group_voting.h"
+#include "leader_watch.h"
 #include "lib/config/actor_config.h"
 #include "lib/link/link.h"
 #include "lib/link/send_window.h"
@@ -101,6 +102,7 @@ struct actor {
     struct params wanted;    // the parameters that the application last requested
     struct event_listener listener;
     struct turn_report turn;
+    struct leader_watch leader_watch;
     struct explain_log explain;
     actor_told_fn *on_told;
     void *told_context;

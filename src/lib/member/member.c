@@ -13,7 +13,7 @@
 
 struct membership {
     struct actor_callbacks callbacks;
-    char leader[NAME_MAX_BYTES + 1], holder[NAME_MAX_BYTES + 1]; // as last reported
+    char holder[NAME_MAX_BYTES + 1]; // of the turn, as last reported
     bool has_ended;
 };
 
@@ -56,16 +56,12 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     } else if (event->type == ACTOR_EVENT_BEACONS_BACK && callbacks->beacons != NULL) {
         callbacks->beacons(callbacks->context, true);
     }
-    char leader[sizeof membership->leader] = "";
-    actor_steady_leader(actor, leader, sizeof leader);
-    if (callbacks->leader != NULL && strcmp(leader, membership->leader) != 0) {
-        memcpy(membership->leader, leader, sizeof leader);
-        callbacks->leader(callbacks->context, leader, strcmp(leader, event->node) == 0);
-    }
-    actor_leader(actor, leader, sizeof leader);
-    if (callbacks->turn != NULL && strcmp(leader, membership->holder) != 0) {
-        memcpy(membership->holder, leader, sizeof leader);
-        callbacks->turn(callbacks->context, leader, strcmp(leader, event->node) == 0);
+    leader_watch_run(actor);
+    char holder[sizeof membership->holder] = "";
+    actor_leader(actor, holder, sizeof holder);
+    if (callbacks->turn != NULL && strcmp(holder, membership->holder) != 0) {
+        memcpy(membership->holder, holder, sizeof holder);
+        callbacks->turn(callbacks->context, holder, strcmp(holder, event->node) == 0);
     }
     if (event->type == ACTOR_EVENT_NAME_TAKEN) {
         end(membership, actor);
@@ -110,6 +106,8 @@ static struct actor *start(struct membership *membership, struct actor_link_conf
     } else if (actor_new(&actor, link, group, on_event, membership) != ACTOR_OK) {
         why = actor_config_why(group);
     } else {
+        actor->leader_watch.on_change = membership->callbacks.leader;
+        actor->leader_watch.context = membership->callbacks.context;
         // A minimal node without the callback is `never` instead.
         if (membership->callbacks.leader == NULL && !membership->callbacks.minimal) {
             actor->requests.use = ROLE_USE_NONE;
