@@ -15,7 +15,8 @@ def start_member(world: World, name: str) -> Node:
 
 def start_listener(world: World, name: str, kind: str = "member", group: str = "g") -> Node:
     url = world.urls.get(name, world.url)
-    return world.spawn(name, [str(ACTORD.parent / "tests/system/listener"), name, url, kind, group])
+    program = ACTORD.parent / "tests/system/listener"
+    return world.spawn(name, [*world.places.get(name, ()), str(program), name, url, kind, group])
 
 
 def await_leader(world: World, listener: Node, name: str) -> None:

@@ -28,6 +28,16 @@ static unsigned local_port(int fd)
                                                : 0;
 }
 
+// /proc/self/fd is empty once the main thread has ended, so it only serves kernels before 3.17.
+static DIR *open_descriptors(void)
+{
+    DIR *descriptors = opendir("/proc/thread-self/fd");
+    if (descriptors == NULL && errno == ENOENT) {
+        return opendir("/proc/self/fd");
+    }
+    return descriptors;
+}
+
 // Returns the next IP socket of the process and its local port, or -1 at the end.
 static int next_socket(DIR *descriptors, unsigned *port)
 {
@@ -80,7 +90,7 @@ void mqtt_socket_prepare(struct mqtt_socket *socket)
     unsigned port;
     socket->fd = -1;
     memset(socket->old_ports, 0, sizeof socket->old_ports);
-    DIR *descriptors = opendir("/proc/self/fd");
+    DIR *descriptors = open_descriptors();
     if (descriptors == NULL) {
         return;
     }
@@ -95,7 +105,7 @@ void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address
 {
     unsigned port;
     int fd, found = 0;
-    DIR *descriptors = opendir("/proc/self/fd");
+    DIR *descriptors = open_descriptors();
     if (descriptors == NULL) {
         return;
     }
@@ -128,7 +138,7 @@ static bool are_ends_of_one_connection(int one, int other)
 
 enum mqtt_peer mqtt_socket_identify_peer(int fd)
 {
-    DIR *descriptors = opendir("/proc/self/fd");
+    DIR *descriptors = open_descriptors();
     if (descriptors == NULL) {
         // A lack of descriptors or memory must not let a stranger in.
         return errno == ENOENT || errno == EACCES ? MQTT_PEER_UNKNOWN : MQTT_PEER_OTHER;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Sets options on the TCP socket that the Paho MQTT library opens. Paho does not expose the
-// descriptor, so this file searches /proc/self/fd for a socket that is connected to the broker and
-// did not exist before the connect. Without /proc, the connection keeps the default options.
+// descriptor, so this file searches /proc for a socket that is connected to the broker and did not
+// exist before the connect. Without /proc, the connection keeps the default options.
 #ifndef TRANSPORTS_MQTT_BROKER_SOCKET_H
 #define TRANSPORTS_MQTT_BROKER_SOCKET_H
 
