@@ -6,8 +6,11 @@
 #include "base/os/secret_file.h"
 #include "harness/test.h"
 
+#include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 CASE("os");
@@ -91,6 +94,39 @@ TEST(password_and_token_are_the_first_line, .loops = sizeof secrets / sizeof *se
     ck_assert_pstr_eq(error == NULL ? secret : NULL, secrets[_i].token);
     ck_assert_int_eq(secret_file_begins_with_comment(pipe_with(secrets[_i].text)),
                      secrets[_i].begins_with_comment);
+}
+
+TEST(pipe_gives_its_first_line_again_and_again)
+{
+    char text[2000], path[64], secret[SECRET_MAX];
+    snprintf(text, sizeof text, "first\n%01500d\n", 7);
+    snprintf(path, sizeof path, "%s", pipe_with(text));
+    for (int i = 0; i < 3; i++) {
+        ck_assert_pstr_eq(secret_file_read_password(path, secret), NULL);
+        ck_assert_str_eq(secret, "first");
+        ck_assert_pstr_eq(secret_file_read_password(pipe_with("other\n"), secret), NULL);
+        ck_assert_str_eq(secret, "other");
+    }
+}
+
+TEST(named_pipe_keeps_its_password_until_it_gets_another)
+{
+    char directory[] = "/tmp/actord-test-XXXXXX", path[64], secret[SECRET_MAX];
+    snprintf(path, sizeof path, "%s/pipe", mkdtemp(directory));
+    ck_assert_int_eq(mkfifo(path, 0600), 0);
+    int fd = open(path, O_RDWR | O_CLOEXEC);
+    ck_assert_ptr_nonnull(secret_file_read_password(path, secret));
+    for (int i = 0; i < 4; i++) {
+        const char *password = i < 2 ? "old" : "new";
+        if (i % 2 == 0) {
+            dprintf(fd, "%s\n", password);
+        }
+        ck_assert_pstr_eq(secret_file_read_password(path, secret), NULL);
+        ck_assert_str_eq(secret, password);
+    }
+    close(fd);
+    unlink(path);
+    rmdir(directory);
 }
 
 TEST(long_password_is_read_whole_or_refused)

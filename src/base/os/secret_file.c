@@ -6,13 +6,17 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #define BLANKS " \t\r\n\v\f"
 
-enum { LINES_MAX = 10000, KEY_DIGITS = 2 * SECRET_KEY_BYTES };
+enum { LINES_MAX = 10000, PIPES_MAX = 16, KEY_DIGITS = 2 * SECRET_KEY_BYTES };
 
 // --- Lines ---------------------------------------------------------------------------------------
 
@@ -99,14 +103,63 @@ static const char *read_first_line(const char *path, enum secret_wait wait, cons
     return close_reader(&reader);
 }
 
+// A pipe gives its secret only once, but each connection needs it. The oldest entry is replaced.
+static struct kept_secret {
+    dev_t device;
+    ino_t inode;
+    char text[SECRET_MAX];
+} kept_secrets[PIPES_MAX];
+static unsigned kept_count;
+static pthread_mutex_t kept_lock = PTHREAD_MUTEX_INITIALIZER;
+
+static struct kept_secret *find_kept(const struct stat *pipe)
+{
+    for (unsigned i = 0; i < kept_count && i < PIPES_MAX; i++) {
+        if (kept_secrets[i].device == pipe->st_dev && kept_secrets[i].inode == pipe->st_ino) {
+            return &kept_secrets[i];
+        }
+    }
+    return NULL;
+}
+
+static const char *read_secret(const char *path, enum secret_wait wait, const char *trimmed,
+                               char secret[SECRET_MAX])
+{
+    struct stat status;
+    struct statfs system;
+    if (stat(path, &status) != 0 || !S_ISFIFO(status.st_mode)) {
+        return read_first_line(path, wait, trimmed, secret);
+    }
+
+    // A named pipe may get a new secret, but the rest of a command's output is none.
+    bool is_named = statfs(path, &system) == 0 && system.f_type != PIPEFS_MAGIC;
+    pthread_mutex_lock(&kept_lock);
+    struct kept_secret *kept = find_kept(&status);
+    bool must_read = kept == NULL || is_named;
+    const char *error = must_read ? read_first_line(path, wait, trimmed, secret) : NULL;
+    if (must_read && error == NULL) {
+        if (kept == NULL) {
+            kept = &kept_secrets[kept_count++ % PIPES_MAX];
+        }
+        kept->device = status.st_dev;
+        kept->inode = status.st_ino;
+        memcpy(kept->text, secret, strlen(secret) + 1);
+    } else if (kept != NULL) {
+        memcpy(secret, kept->text, strlen(kept->text) + 1);
+        error = NULL;
+    }
+    pthread_mutex_unlock(&kept_lock);
+    return error;
+}
+
 const char *secret_file_read_password(const char *path, char password[SECRET_MAX])
 {
-    return read_first_line(path, SECRET_NO_WAIT, "", password);
+    return read_secret(path, SECRET_NO_WAIT, "", password);
 }
 
 const char *secret_file_read_token(const char *path, enum secret_wait wait, char token[SECRET_MAX])
 {
-    return read_first_line(path, wait, " \t", token);
+    return read_secret(path, wait, " \t", token);
 }
 
 bool secret_file_begins_with_comment(const char *path)

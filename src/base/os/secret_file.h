@@ -16,7 +16,7 @@ enum {
 enum secret_wait { SECRET_NO_WAIT, SECRET_WAIT };
 
 // Reads the first line. A password may contain any character, so blanks and # belong to it. Returns
-// the cause of a failure, or NULL. Never waits.
+// the cause of a failure, or NULL. Never waits. The process keeps a password that a pipe has given.
 const char *secret_file_read_password(const char *path, char password[SECRET_MAX]);
 
 // Reads a token like a password, but without trailing blanks, which an HTTP header cannot carry.
