@@ -369,6 +369,18 @@ TEST(names_and_tags_add_no_markup)
                              "Küche_a-b.c:4, ?all ?x?(http?//y) ?z? ?c?3.");
 }
 
+TEST(default_name_of_a_job_is_readable_and_mentions_nobody)
+{
+    static const char *const names[] = {"vm@job", "vm@job-2", "vm@allocator", "vm@jo~1234abcd"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        ck_assert_str_eq(alert_word(names[i]).text, names[i]);
+    }
+    ck_assert_str_eq(alert_word("@ann a @bob a-@cy a@ ~a~ a~~b").text,
+                     "?ann a ?bob a-?cy a? ?a? a??b");
+    ck_assert_str_eq(alert_word("a@everyone2 a@Here a@all-2 a@channel a@room").text,
+                     "a?everyone2 a?Here a?all-2 a?channel a?room");
+}
+
 TEST(letters_outside_ascii_are_letters)
 {
     static const char *const words[] = {"Küche_Öfen", "café_1", "насос_7:б", "厨房_炉"};

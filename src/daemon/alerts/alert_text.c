@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 enum { ITEMS_MAX = 20 };
 
@@ -71,12 +72,30 @@ static uint32_t code_at(const char *at, const char *end)
     return code;
 }
 
-// Chats share no way of escaping, so only characters that are plain in all of them pass.
-static bool is_plain(uint32_t before, uint32_t code, uint32_t after)
+// Whether an @ before the text could notify a whole channel. Discord needs no boundary of a word.
+static bool is_broadcast(const char *text)
 {
-    // Within a word, as in pump_7 or a MAC address, these begin no emphasis or link.
-    if (code == '_' || code == ':') {
-        return is_of_word(before) && is_of_word(after);
+    static const char *const words[] = {"all", "channel", "room"};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        size_t len = strlen(words[i]);
+        if (strncasecmp(text, words[i], len) == 0 && !isalnum((unsigned char)text[len])) {
+            return true;
+        }
+    }
+    return strncasecmp(text, "everyone", strlen("everyone")) == 0 ||
+           strncasecmp(text, "here", strlen("here")) == 0;
+}
+
+// Chats share no way of escaping, so only characters that are plain in all of them pass.
+static bool is_plain(uint32_t before, uint32_t code, const char *rest, const char *end)
+{
+    if (code == '@' && is_broadcast(rest)) {
+        return false;
+    }
+    // Within a word, as in pump_7, a MAC address or a job's default name, these begin no emphasis,
+    // link or mention.
+    if (code == '_' || code == ':' || code == '@' || code == '~') {
+        return is_of_word(before) && is_of_word(code_at(rest, end));
     }
     if (code < 0x80) {
         return isalnum((int)code) || strchr(" '()+,-./=", (int)code) != NULL;
@@ -101,7 +120,7 @@ struct alert_word alert_word(const char *text)
             break;
         }
         const uint32_t code = code_at(at, end);
-        if (len > 0 && is_plain(before, code, code_at(at + step, end))) {
+        if (len > 0 && is_plain(before, code, at + step, end)) {
             memcpy(word.text + used, at, len);
             used += len;
         } else {
