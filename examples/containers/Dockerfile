@@ -20,6 +20,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends /tmp/actord_*.d
 ENV STATE_DIRECTORY=/var/lib/actord ACTORCTL_SOCKET=/run/actord/agent.sock
 VOLUME /var/lib/actord
 USER nobody
-HEALTHCHECK --interval=10s --start-period=15s CMD actorctl check || exit 1
+# The status 1 is `degraded`. An engine must not restart the only copy that works.
+HEALTHCHECK --interval=10s --start-period=15s CMD actorctl check || test $? = 1
 # The node's name is the container's host name, unless --name sets one.
 ENTRYPOINT ["actord", "--listen", "/run/actord/agent.sock"]

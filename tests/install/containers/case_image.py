@@ -73,7 +73,7 @@ class Engine:
 
 @case(seconds=120)
 def image_runs_the_example(world: World) -> None:
-    """The web server runs on one host, and moves when its container stops. The health check follows the verdict."""
+    """The web server runs on one host, and moves when its container stops. Only a failed group is unhealthy."""
     if "RELEASE" not in os.environ or os.geteuid() != 0 or not shutil.which("docker-compose"):
         raise Skip("it needs root, RELEASE and the packages of [release-test]")
     hosts = dict(zip("ab", start_lan(world, "ab").hosts, strict=True))
@@ -82,6 +82,8 @@ def image_runs_the_example(world: World) -> None:
         done = engine.run("docker-compose up -d")
         check(done.returncode == 0, done)
     world.wait("two healthy agents", 30, lambda: all(engine.is_healthy() for engine in engines.values()))
+    verdict = "podman exec containers_web_1 actorctl check"
+    world.wait("a standby", 30, lambda: all(engine.run(verdict).returncode == 0 for engine in engines.values()))
     (old,) = world.wait("the web server", 15, lambda: [name for name in "ab" if engines[name].page() == name])
     new = "ab".replace(old, "")
     engines[old].run("podman stop containers_web_1")
@@ -90,8 +92,11 @@ def image_runs_the_example(world: World) -> None:
     log = engines[old].run("podman logs containers_web_1").stderr
     check(status == "0", f"the stopped container has the status {status}:\n{log}")
     check(not engines[old].page(), "the web server runs on both hosts")
-    world.wait("an unhealthy agent without a standby", 30, lambda: not engines[new].is_healthy())
+    world.wait("a degraded agent without a standby", 30, lambda: engines[new].run(verdict).returncode == 1)
+    check(engines[new].is_healthy(), "the only copy that works is unhealthy")
     state = engines[new].run("podman volume inspect --format '{{.Mountpoint}}' containers_state").stdout.strip()
     check(list(pathlib.Path(state).glob("*.epoch")), "the volume has no epoch")
     has_certificates = engines[new].run("podman exec containers_web_1 test -s /etc/ssl/certs/ca-certificates.crt")
     check(has_certificates.returncode == 0, "the image has no CA certificates")
+    engines[new].run("podman exec containers_web_1 actorctl disable")
+    world.wait("an unhealthy agent without a leader", 60, lambda: not engines[new].is_healthy())
