@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemon/config/job_settings.h"
+#include "daemon/config/raw_values.h"
 #include "harness/test.h"
 
 enum { WORDS_MAX = 20, TEXT_MAX = 1024 };
@@ -74,6 +75,33 @@ TEST(job_has_lean_defaults_and_may_lead, .loops = sizeof job_defaults / sizeof *
     ck_assert(!settings.groups[0].never_leads && settings_has_work(&settings));
     ck_assert_int_eq(actor_config_steady_time(settings.groups[0].config, ACTOR_TIME_LEASE),
                      job_defaults[_i].lease_ms * 1000000);
+    settings_free(&settings);
+}
+
+static const struct {
+    const char *command;
+    bool is_warned;
+} engines[] = {
+    {"docker run image", true},
+    {"/usr/bin/podman run image", true},
+    {"docker-compose up", true},
+    {"sudo docker run image", true},
+    {"/usr/bin/sudo -n -Eu root A=b -- /usr/bin/docker run image", true},
+    {"sudo -uroot --group wheel podman run image", true},
+    {"./poller docker", false},
+    {"./docker-poller", false},
+    {"sudo -u docker ./poller", false},
+    {"sudo ./backup docker", false},
+    {"sudo -u", false},
+};
+
+TEST(client_of_a_container_engine_gets_a_warning, .loops = sizeof engines / sizeof *engines)
+{
+    struct settings settings;
+    char line[TEXT_MAX];
+    snprintf(line, sizeof line, "-t local: -g a -- %s", engines[_i].command);
+    ck_assert(read_line(&settings, line));
+    ck_assert_int_eq(settings.raw_values->warnings.count, engines[_i].is_warned);
     settings_free(&settings);
 }
 

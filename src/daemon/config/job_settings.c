@@ -104,6 +104,47 @@ static void add_defaults(struct settings *settings, struct diagnostics *errors)
     }
 }
 
+static const char *base_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? slash + 1 : path;
+}
+
+// Returns the name of the program, or of the one that sudo runs. Returns "" if there is none.
+static const char *find_program(char *const *words)
+{
+    if (strcmp(base_name(*words), "sudo") != 0) {
+        return base_name(*words);
+    }
+    for (words++; *words != NULL && (**words == '-' || strchr(*words, '=') != NULL); words++) {
+        const char *word = *words;
+        bool has_value = strcmp(word, "--user") == 0 || strcmp(word, "--group") == 0;
+        if (word[0] == '-' && word[1] != '-') {
+            const char *letter = strpbrk(word, "CDgpRrTtUu");
+            has_value = letter != NULL && letter[1] == '\0';
+        }
+        if (has_value && words[1] != NULL) {
+            words++;
+        }
+    }
+    return *words != NULL ? base_name(*words) : "";
+}
+
+// A container is a child of its engine, so the runner's SIGKILL reaches only the client.
+static void warn_of_container(const struct settings *settings)
+{
+    static const char *const clients[] = {"docker", "docker-compose", "podman", "podman-compose"};
+    for (size_t i = 0; i < sizeof clients / sizeof *clients; i++) {
+        if (strcmp(find_program(settings->command), clients[i]) == 0) {
+            diagnostics_add(&settings->raw_values->warnings, "the command",
+                            "actord can kill %s but not its container, which may then run on two "
+                            "hosts; run this line inside the container, or declare a service with "
+                            "`container`",
+                            clients[i]);
+        }
+    }
+}
+
 static const char *find_absence(void)
 {
 #ifdef HAVE_CURL
@@ -154,5 +195,6 @@ void job_settings_complete(struct settings *settings, struct diagnostics *errors
         diagnostics_add(errors, "the command", "%s", objection);
     } else {
         add_defaults(settings, errors);
+        warn_of_container(settings);
     }
 }
