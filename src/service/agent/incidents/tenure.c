@@ -160,11 +160,16 @@ static void end_own(struct tenures *tenures, const struct actor_event *event)
     } else if (why.is_for_runner && tenures->exit_ns != 0) {
         end.cause = tenures->exit.cause;
     }
+    bool has_failed = tenures->exit_ns != 0 && tenures->exit.cause == INCIDENT_SERVICE_FAILED;
+    // The agent of a job stops because its command has failed, which is no second incident.
+    if (has_failed && end.cause == INCIDENT_AGENT_STOPPED &&
+        tenures->group->agent->settings->command != NULL) {
+        end.cause = INCIDENT_SERVICE_FAILED;
+    }
     if (end.cause == INCIDENT_SERVICE_FAILED && tenures->exit.cause == INCIDENT_SERVICE_FAILED) {
         memcpy(end.resource, tenures->exit.resource, sizeof end.resource);
         memcpy(end.detail, tenures->exit.detail, sizeof end.detail);
     }
-    bool has_failed = tenures->exit_ns != 0 && tenures->exit.cause == INCIDENT_SERVICE_FAILED;
     if (has_failed && end.cause != INCIDENT_SERVICE_FAILED) {
         exchange_add(tenures->exchange, tenures->group, &tenures->exit);
     }
