@@ -2,9 +2,12 @@
 // The task that executes a command line.
 #include "task.h"
 
+#include "ctl/cmd/escape.h"
+
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -15,7 +18,10 @@ static int execute(const void *context)
     char *const *command = context;
     execvp(command[0], command);
     int error = errno;
-    dprintf(STDERR_FILENO, "actorctl: cannot run %s: %s\n", command[0], strerror(error));
+    char *name = escape_copy(command[0]);
+    dprintf(STDERR_FILENO, "actorctl: cannot run %s: %s\n", name != NULL ? name : "the command",
+            strerror(error));
+    free(name);
     return error == ENOENT ? TASK_NOT_FOUND : TASK_NOT_STARTED;
 }
 
