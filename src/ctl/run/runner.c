@@ -371,6 +371,10 @@ static void handle_stream_state(struct runner *runner, enum subscription_state s
                !runner->control.is_running) {
         stop_and_exit(runner, RUN_NO_AGENT, NULL);
     }
+    // read_signal() reports the end of a job's agent.
+    if (state == SUBSCRIPTION_NO_AGENT && runner->settings->is_job) {
+        return;
+    }
     if (state != SUBSCRIPTION_OK && state != runner->logged_state) {
         log_error(runner->subscription.error_text);
         runner->logged_state = state;
@@ -431,6 +435,22 @@ static void handle_supervisor_death(struct runner *runner)
     finish(runner, RUN_ERROR);
 }
 
+// A job's user would otherwise not learn that the command's clean-up was cut short.
+static void log_kill(const struct runner *runner, const struct report *report, bool was_stopped)
+{
+    bool was_killed = WIFSIGNALED(report->status) && WTERMSIG(report->status) == SIGKILL;
+    if (report->is_grace_over) {
+        fprintf(stderr,
+                "actorctl: a process of the command still ran %g s after SIGTERM, and was killed; "
+                "raise --grace if it needs more time\n",
+                (double)runner->control.deadline.grace_ns / 1e9);
+    } else if (was_killed && was_stopped && !runner->control.is_leaving &&
+               runner->control.grace_ns != 0) {
+        log_error("the command was killed before the end of its grace, because another host may "
+                  "take over");
+    }
+}
+
 static void handle_command_end(struct runner *runner, const struct report *report)
 {
     bool was_stopped = report->was_terminated || runner->control.is_ending;
@@ -443,6 +463,9 @@ static void handle_command_end(struct runner *runner, const struct report *repor
         return;
     }
     runner->idle_ns = clock_boottime_ns();
+    if (runner->settings->is_job) {
+        log_kill(runner, report, was_stopped);
+    }
     if (is_lock && was_stopped && !runner->control.is_leaving) {
         stop_and_exit(runner, RUN_NO_LOCK,
                       "the lock was not renewed in time, so the command was stopped");
@@ -487,9 +510,16 @@ static void read_reports(struct runner *runner)
 
 static void read_signal(struct runner *runner)
 {
-    struct signalfd_siginfo unused;
-    if (read(runner->signals, &unused, sizeof unused) < 0) {
+    struct signalfd_siginfo info;
+    if (read(runner->signals, &info, sizeof info) < 0) {
         return;
+    }
+    // A job's agent sends its own SIGTERM with sigqueue(), so this one is the kernel's.
+    bool is_parent_dead = info.ssi_signo == SIGTERM && info.ssi_code == SI_USER &&
+                          (pid_t)info.ssi_pid == runner->parent;
+    if (runner->settings->is_job && is_parent_dead && !runner->control.is_leaving) {
+        log_error(runner->control.is_running ? "actord has gone, so the command is stopped"
+                                             : "actord has gone");
     }
     if (runner->control.is_leaving) {
         supervisor_direct(&runner->supervisor, &(struct directive){.kind = DIRECTIVE_KILL}, -1);

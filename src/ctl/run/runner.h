@@ -23,6 +23,7 @@ struct run_settings {
     bool never_waits;   // run the task once if the node leads or has the lock now, else exit
     bool is_address;    // the task holds addresses, and has a `view`
     bool is_confined;   // the task has only processes and addresses, or reports its resources
+    bool is_job;        // the agent is the parent, and has started this runner for its command
     struct task task;
 };
 

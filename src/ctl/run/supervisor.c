@@ -133,7 +133,13 @@ static void terminate(struct watch *watch)
 static void kill_all(struct watch *watch, int64_t now_ns)
 {
     watch->report.was_terminated |= watch->pid != 0;
-    watch->killed_ns = watch->killed_ns != 0 ? watch->killed_ns : now_ns;
+    if (watch->killed_ns == 0) {
+        const struct deadline *deadline = &watch->deadline;
+        watch->killed_ns = now_ns;
+        // DIRECTIVE_KILL sets the grace period to 0.
+        watch->report.is_grace_over = deadline->term_sent_ns != 0 && deadline->grace_ns > 0 &&
+                                      now_ns >= deadline->term_sent_ns + deadline->grace_ns;
+    }
     cgroup_kill(watch->cgroup);
     struct survivor survivor = process_tree_signal(getpid(), watch->pid, SIGKILL);
     if (process_tree_has_only_spared(survivor)) {

@@ -25,6 +25,7 @@ struct report {
     pid_t pid;           // REPORT_STARTED: the command's pid and process group; 0: fork() failed
     int status;          // REPORT_ENDED: the command's wait() status
     bool was_terminated; // REPORT_ENDED: the supervisor had to signal the command
+    bool is_grace_over;  // REPORT_ENDED: a process has outlasted the grace period, and was killed
 };
 
 struct supervisor {

@@ -8,6 +8,7 @@
 #include "private_socket.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,8 +27,8 @@ static struct {
     pid_t runner; // 0: none, or it has ended
     struct child *child;
     struct child_result end;
-    bool is_stopped; // by this agent
-    int socket;
+    bool is_stopped;   // by this agent
+    int socket, inode; // see private_socket_open()
     char path[PRIVATE_SOCKET_PATH_BYTES];
 } job;
 
@@ -119,6 +120,16 @@ static bool reserve_name(const struct settings *settings)
     return false;
 }
 
+// Tells the runner that it belongs to a job (service/host/cmd/cmd_run.c). It inherits the socket's
+// inode, because a file capability of actord closes /proc/PID/fd to other processes.
+static bool prepare_runner(void)
+{
+    char value[32];
+    snprintf(value, sizeof value, "%d", job.inode);
+    return fcntl(job.inode, F_SETFD, 0) == 0 && setenv("ACTORD_JOB", value, 1) == 0 &&
+           setenv("ACTORCTL_SOCKET", job.path, 1) == 0;
+}
+
 // The socket is not among the words, so that they are the same after a restart, and the runner
 // waits for the command of a killed predecessor (ctl/run/orphan.h).
 static _Noreturn void become_runner(const char *program, const struct settings *settings,
@@ -148,7 +159,7 @@ static _Noreturn void become_runner(const char *program, const struct settings *
     setsid();
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     sigprocmask(SIG_SETMASK, mask, NULL);
-    if (getppid() == agent && setenv("ACTORCTL_SOCKET", job.path, 1) == 0) {
+    if (getppid() == agent && prepare_runner()) {
         execv(program, (char *const *)words);
         dprintf(STDERR_FILENO, "actord: cannot run %s: %s\n", program, strerror(errno));
     }
@@ -165,7 +176,7 @@ int job_start(const struct settings *settings, const sigset_t *mask)
     if (!find_actorctl(program) || (settings->has_default_name && !reserve_name(settings))) {
         return STATUS_ERROR;
     }
-    job.socket = private_socket_open(job.path);
+    job.socket = private_socket_open(job.path, &job.inode);
     if (job.socket < 0) {
         return STATUS_ERROR;
     }
@@ -216,7 +227,8 @@ void job_stop(void)
     if (is_suspended(job.runner)) {
         kill(job.runner, SIGCONT);
     }
-    kill(job.runner, SIGTERM);
+    // Unlike kill(), this lets the runner tell the request from the signal at this process's death.
+    sigqueue(job.runner, SIGTERM, (union sigval){0});
 }
 
 // The runner kills the command at its second signal. Two of one kind could merge.
@@ -260,9 +272,9 @@ static void on_runner_ended(void *context, const struct child_result *end)
     job.runner = 0;
     job.child = NULL;
     job.end = *end;
-    if (has_command_ended(agent) && agent->settings->log_level >= ACTOR_LOG_NOTICE) {
-        log_printf(ACTOR_LOG_NOTICE, "the command has ended with status %d -> leaving",
-                   end->number);
+    enum actor_log_level level = end->number != 0 ? ACTOR_LOG_ERROR : ACTOR_LOG_NOTICE;
+    if (has_command_ended(agent) && agent->settings->log_level >= level) {
+        log_printf(level, "the command has ended with status %d -> leaving", end->number);
     }
     agent->leave(agent);
 }

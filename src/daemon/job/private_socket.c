@@ -59,7 +59,7 @@ static int listen_below(const char *parent, int *inode)
     return fd;
 }
 
-int private_socket_open(char path[PRIVATE_SOCKET_PATH_BYTES])
+int private_socket_open(char path[PRIVATE_SOCKET_PATH_BYTES], int *inode)
 {
     // In a PID namespace without its own /proc, getpid() would name another process there.
     char pid[16] = "";
@@ -71,11 +71,9 @@ int private_socket_open(char path[PRIVATE_SOCKET_PATH_BYTES])
 
     const char *parents[] = {getenv("XDG_RUNTIME_DIR"), getenv("TMPDIR"), "/tmp", "/dev/shm"};
     for (size_t i = 0; i < sizeof parents / sizeof *parents; i++) {
-        int inode = -1;
-        int fd =
-            parents[i] != NULL && parents[i][0] != '\0' ? listen_below(parents[i], &inode) : -1;
+        int fd = parents[i] != NULL && parents[i][0] != '\0' ? listen_below(parents[i], inode) : -1;
         if (fd >= 0) {
-            snprintf(path, PRIVATE_SOCKET_PATH_BYTES, "/proc/%s/fd/%d", pid, inode);
+            snprintf(path, PRIVATE_SOCKET_PATH_BYTES, "/proc/%s/fd/%d", pid, *inode);
             return fd;
         }
     }

@@ -5,8 +5,8 @@
 
 enum { PRIVATE_SOCKET_PATH_BYTES = 48 };
 
-// Returns the socket and writes its path, which is valid while this process lives. Returns -1 after
-// logging an error.
-int private_socket_open(char path[PRIVATE_SOCKET_PATH_BYTES]);
+// Returns the socket and writes its path, which is valid while this process lives. `inode` is the
+// descriptor that the path names. Returns -1 after logging an error.
+int private_socket_open(char path[PRIVATE_SOCKET_PATH_BYTES], int *inode);
 
 #endif

@@ -6,6 +6,9 @@
 #include "ctl/run/runner.h"
 #include "service/host/shards/shard_runner.h"
 
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static int run_for_shards(const struct agent *agent, const struct args *args,
@@ -21,6 +24,18 @@ static int run_for_shards(const struct agent *agent, const struct args *args,
                     "--shards cannot be combined with --turn, --no-wait or --timeout");
     }
     return run_shards(agent, settings, &layout, args->shards, NULL);
+}
+
+// `actord -- COMMAND` passes a descriptor of its socket's inode in `value` (daemon/job/job.c). The
+// command gets neither that descriptor nor the variable.
+static int run_for_job(struct agent agent, struct run_settings settings, const char *value)
+{
+    int inode = (int)strtol(value, NULL, 10);
+    settings.is_job = true;
+    unsetenv("ACTORD_JOB");
+    fcntl(inode, F_SETFD, FD_CLOEXEC);
+    snprintf(agent.endpoint, sizeof agent.endpoint, "/proc/self/fd/%d", inode);
+    return run_task(&agent, &settings);
 }
 
 int cmd_run(const struct agent *agent, const struct args *args)
@@ -39,6 +54,10 @@ int cmd_run(const struct agent *agent, const struct args *args)
                                           .task = task_from_command(args->arguments)};
     if (!run_require_local(agent)) {
         return STATUS_USAGE;
+    }
+    const char *job = getenv("ACTORD_JOB");
+    if (job != NULL) {
+        return run_for_job(*agent, settings, job);
     }
     return args->shards != NULL ? run_for_shards(agent, args, &settings)
                                 : run_task(agent, &settings);
