@@ -377,6 +377,18 @@ static void migrate_until_killed(const char *steps)
 
 static char *program;
 
+// The kernel cannot run the program of a cross build, unless an emulator is registered with it.
+static _Noreturn void run_again(const char *argument)
+{
+    const char *emulator = getenv("EMULATOR");
+    if (emulator != NULL && emulator[0] != '\0') {
+        execlp(emulator, emulator, program, argument, (char *)NULL);
+    } else {
+        execl(program, program, argument, (char *)NULL);
+    }
+    _exit(1);
+}
+
 TEST(kill_at_each_step_of_a_snapshot_loses_nothing)
 {
     static const char whole[] = "{\"format\":1,\"serial\":0}\n"
@@ -394,8 +406,7 @@ TEST(kill_at_each_step_of_a_snapshot_loses_nothing)
         write_file("rows-recent", recent, strlen(recent));
         pid_t child = fork();
         if (child == 0) {
-            execl(program, program, argument, (char *)NULL);
-            _exit(1);
+            run_again(argument);
         }
         ck_assert_int_eq(waitpid(child, &status, 0), child);
         start();
