@@ -5,7 +5,7 @@ import signal
 
 from case_presence import check_said
 from cases import case
-from clock import check, check_duration, now, wait_until
+from clock import check, now, wait_until
 from ctl import ctl, start_agent
 from member_program import await_leader, await_verdict, start_listener
 from processes import ACTORD, Node, redirected
@@ -87,7 +87,7 @@ def await_calls(world: World, display: Node, seconds: float, *names: str) -> Non
     since = now()
     world.wait(f"the calls {names}", seconds, lambda: len(calls_of(display)) >= len(names))
     check(calls_of(display) == list(names), display.log)
-    check_duration(now() - since, seconds, f"the last of {names} came after {now() - since:.1f} s")
+    world.check_unless_stalled(now() - since <= seconds, f"the last of {names} came after {now() - since:.1f} s", since)
 
 
 def start_leader_and_display(world: World) -> tuple[Node, Node]:
