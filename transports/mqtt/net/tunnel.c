@@ -29,7 +29,8 @@ struct stream {
 struct mqtt_tunnel {
     pthread_t thread;
     int listener, client, broker;
-    int stop; // an eventfd that ends the thread
+    int stop;         // an eventfd that ends the thread
+    bool has_refused; // a connection did not seem to come from this process
     struct mqtt_address address;
     char text[ENDPOINT_TEXT_MAX];
     struct stream up, down;
@@ -72,6 +73,7 @@ static bool accept_own_process(struct mqtt_tunnel *tunnel)
 
         enum mqtt_peer peer = mqtt_socket_identify_peer(fd);
         if (peer == MQTT_PEER_OTHER) {
+            tunnel->has_refused = true;
             close(fd);
             continue;
         }
@@ -203,11 +205,15 @@ const char *mqtt_tunnel_text(const struct mqtt_tunnel *tunnel)
     return tunnel->text;
 }
 
-void mqtt_tunnel_close(struct mqtt_tunnel *tunnel)
+bool mqtt_tunnel_close(struct mqtt_tunnel *tunnel)
 {
-    if (tunnel != NULL) {
-        eventfd_write(tunnel->stop, 1);
-        pthread_join(tunnel->thread, NULL);
-        dispose(tunnel);
+    if (tunnel == NULL) {
+        return false;
     }
+
+    eventfd_write(tunnel->stop, 1);
+    pthread_join(tunnel->thread, NULL);
+    bool has_refused_all = tunnel->has_refused && tunnel->client < 0;
+    dispose(tunnel);
+    return has_refused_all;
 }

@@ -19,7 +19,8 @@ const struct mqtt_address *mqtt_tunnel_address(const struct mqtt_tunnel *tunnel)
 // Returns that address as "IP:PORT", which is valid until mqtt_tunnel_close().
 const char *mqtt_tunnel_text(const struct mqtt_tunnel *tunnel);
 
-// Passes on what the client has already sent, and frees the tunnel. Accepts NULL.
-void mqtt_tunnel_close(struct mqtt_tunnel *tunnel);
+// Passes on what the client has already sent, and frees the tunnel. Accepts NULL. Returns true if
+// the tunnel has had connections, and has refused them all.
+bool mqtt_tunnel_close(struct mqtt_tunnel *tunnel);
 
 #endif
