@@ -4,6 +4,7 @@
 
 #include <ctype.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -117,4 +118,25 @@ const char *url_name_problem(const char *name)
                "choose another name";
     }
     return url_prefix_problem(name);
+}
+
+void url_hide_secrets(char *to, size_t size, const char *word)
+{
+    const char *value = word + strcspn(word, "=");
+    const char *ending = *value == '=' ? "=..." : "";
+    const char *slashes = strstr(word, "://"), *at = strrchr(word, '@');
+    const char *login = slashes != NULL && at != NULL && slashes < at ? slashes + 3 : word;
+
+    // In "KEY=a@b" the '@' belongs to the value, but in "USER:a=b@HOST" the '=' belongs to the
+    // login.
+    bool is_assignment = *value == '=' && strcspn(word, ":@") > (size_t)(value - word);
+    if (at == NULL || is_assignment) {
+        snprintf(to, size, "%.*s%s", (int)(value - word), word, ending);
+    } else if (at < value) {
+        snprintf(to, size, "%.*s...%.*s%s", (int)(login - word), word, (int)(value - at), at,
+                 ending);
+    } else {
+        // The last '@' may end a login or be part of a value, so only the scheme is safe.
+        snprintf(to, size, "%.*s...", login < value ? (int)(login - word) : 0, word);
+    }
 }

@@ -36,6 +36,10 @@ bool url_decode(char *to, size_t size, struct url_span part, enum url_escapes es
 // Parses one to five digits as a number from 0 to 65535. Returns -1 for any other text.
 int url_parse_u16(const char *text, size_t len);
 
+// Copies a word of a command line that was not understood, for an error message. "..." replaces
+// what may be a secret: a login before '@', and the value after '='. A longer result is truncated.
+void url_hide_secrets(char *to, size_t size, const char *word);
+
 // These functions return why a name cannot work, as a static text with the remedy, or NULL if it
 // can. A prefix appears only in MQTT topics; the name of a node or a group also in URLs.
 const char *url_prefix_problem(const char *name);

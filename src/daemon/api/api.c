@@ -742,7 +742,9 @@ static enum status open_listeners(struct api *api)
         int error =
             strcmp(endpoint, "none") == 0 ? 0 : listen_at(api, endpoint, cause, sizeof cause);
         if (error != 0) {
-            log_printf(ACTOR_LOG_ERROR, "--listen %s: %s", endpoint, cause);
+            log_printf(ACTOR_LOG_ERROR, "%s %s: %s",
+                       raw_values_origin(settings->raw_values, "listen", endpoint), endpoint,
+                       cause);
             return error == -EINVAL ? STATUS_USAGE : STATUS_ERROR;
         }
     }

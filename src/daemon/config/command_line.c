@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "command_line.h"
 
+#include "base/format/url.h"
+
 #include <getopt.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,6 +32,13 @@ static void build_getopt_tables(struct option *longs, char *shorts)
     *shorts = '\0';
 }
 
+static struct printable without_secrets(const char *word)
+{
+    char text[PRINTABLE_MAX_BYTES];
+    url_hide_secrets(text, sizeof text, word);
+    return printable_text(text);
+}
+
 static void report_unknown(const char *word, struct diagnostics *diagnostics)
 {
     char name[PRINTABLE_MAX_BYTES] = "";
@@ -38,10 +47,10 @@ static void report_unknown(const char *word, struct diagnostics *diagnostics)
     }
     const struct option_def *similar = option_most_similar(name);
     if (similar != NULL) {
-        diagnostics_add(diagnostics, printable_text(word).text,
+        diagnostics_add(diagnostics, without_secrets(word).text,
                         "no such option; did you mean --%s? (see --help)", similar->name);
     } else {
-        diagnostics_add(diagnostics, printable_text(word).text, "no such option (see --help)");
+        diagnostics_add(diagnostics, without_secrets(word).text, "no such option (see --help)");
     }
 }
 
@@ -62,6 +71,8 @@ static void read_option(struct raw_values *raw_values, int option, const char *w
     if (option == ':') {
         diagnostics_add(diagnostics, printable_text(word).text,
                         "an argument is missing (see --help)");
+    } else if (option == '?' && word[1] != '-') {
+        report_unknown((char[]){'-', (char)optopt, '\0'}, diagnostics);
     } else if (option == '?' || setting == NULL || !is_full_name(word, setting)) {
         report_unknown(word, diagnostics);
     } else {
@@ -78,7 +89,7 @@ void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
 {
     struct option longs[LONGS_MAX + 1];
     char shorts[2 * LONGS_MAX + 3];
-    int option = 0, at = 1;
+    int option = 0, at = 1, refused_at = 0;
     build_getopt_tables(longs, shorts);
     opterr = 0;
     optind = 0; // makes glibc restart parsing from the first argument
@@ -86,18 +97,30 @@ void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
         at = optind > 0 ? optind : 1;
         optarg = NULL;
         option = getopt_long(argc, argv, shorts, longs, NULL);
-        if (option != -1) {
+        // The letters after an unknown one may be its value, such as a password.
+        if (option != -1 && at != refused_at) {
             read_option(raw_values, option, argv[at], diagnostics);
         }
+        if (option == '?') {
+            refused_at = at;
+        }
     }
-    if (optind < argc && strcmp(argv[at], "--") == 0) {
+
+    bool has_separator = at < argc && strcmp(argv[at], "--") == 0;
+    if (has_separator && optind < argc) {
         raw_values->command = argv + optind;
         return;
+    }
+    // Scripts of earlier releases may end with a bare "--", so that is no error.
+    if (has_separator) {
+        diagnostics_add(&raw_values->warnings, "--",
+                        "no command follows, so this is a plain agent that runs none; add the "
+                        "command, or remove the --");
     }
     // Report a stray argument only if there was no other error: it may be the value of an unknown
     // option.
     if (optind < argc && diagnostics->count == 0) {
-        diagnostics_add(diagnostics, printable_text(argv[optind]).text,
+        diagnostics_add(diagnostics, without_secrets(argv[optind]).text,
                         "only options are allowed; a command goes after -- (see --help)");
     }
 }
@@ -219,17 +242,17 @@ void command_line_print_usage(void)
     fputs(SYNOPSIS
           "\n"
           "  -t, --transport URL    mqtt://HOST, serf://HOST, udp://239.255.77.77 or others\n"
+          "      --user NAME        the login at the broker, with --password-file FILE\n"
           "  -g, --group NAME       the group to join\n"
-          "  -n, --name NAME        this node's name; default: the host name\n"
+          "  -n, --name NAME        default: the host name, or HOST@GROUP with a command\n"
           "      --profile NAME     minimal: little traffic; quiet: be a station\n"
           "      --grace S          the command's time from SIGTERM to SIGKILL\n"
           "      --stations         follow the group's stations\n"
           "      --watch auto       follow Tasmota, ESPHome and other devices\n"
           "      --on alert=URL     send a message when a member or station is missing\n"
           "      --events           print each event as JSON\n"
-          "      --status-listen HOST:PORT\n"
-          "                         serve the status page and the metrics\n"
-          "  -c, --config FILE      the settings; default: /etc/actord/actord.conf\n"
+          "      --status-listen AT serve the status page and the metrics at HOST:PORT\n"
+          "  -c, --config FILE      default without a command: /etc/actord/actord.conf\n"
           "      --check            validate the settings, and print their effect\n"
           "\n"
           "Examples:\n"

@@ -210,13 +210,21 @@ static const char *set_command(struct hook_action *task, const char *command)
     return is_url(command) ? set_url(task, command) : set_words(task, words, 3);
 }
 
+const char *hook_action_shell_command(const struct hook_action *task)
+{
+    char *const *words = task->words;
+    if (words == NULL || words[1] == NULL) {
+        return NULL;
+    }
+    return strcmp(words[0], "/bin/sh") == 0 && strcmp(words[1], "-c") == 0 ? words[2] : NULL;
+}
+
 struct printable hook_action_name(const struct hook_action *task)
 {
     char url[PRINTABLE_MAX_BYTES];
     if (task->words != NULL) {
-        bool is_shell = task->words[1] != NULL && strcmp(task->words[0], "/bin/sh") == 0 &&
-                        strcmp(task->words[1], "-c") == 0 && task->words[2] != NULL;
-        return printable_text(task->words[is_shell ? 2 : 0]);
+        const char *command = hook_action_shell_command(task);
+        return printable_text(command != NULL ? command : task->words[0]);
     }
     const char *host = strstr(task->url, "//") + 2;
     const char *login_end = memchr(host, '@', strcspn(host, "/?#"));

@@ -72,6 +72,9 @@ void hook_action_free(struct hook_action *task);
 // Whether both run the same program or request the same URL, with the same timeout and headers.
 bool hook_action_equal(const struct hook_action *a, const struct hook_action *b);
 
+// Returns the command that the action passes to /bin/sh, or NULL for any other action.
+const char *hook_action_shell_command(const struct hook_action *task);
+
 // Returns a name for the log: the program, the shell command, or the URL without credentials, query
 // and fragment.
 struct printable hook_action_name(const struct hook_action *task);

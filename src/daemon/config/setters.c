@@ -54,6 +54,17 @@ const char *option_set_group(const struct option_value *value)
     return group_error(group, actor_config_set_group(group->config, value->text));
 }
 
+// The result is valid until the next call.
+static const char *describe_leases(const struct group_settings *group)
+{
+    static char text[96];
+    struct actor_times times;
+    actor_config_times(group->config, &times);
+    snprintf(text, sizeof text, "must be %.9g to %.9g s, shortest or longest",
+             2 * (double)times.gap_ns / 1e9, 2 * (double)(times.cycle_ns + times.gap_ns) / 1e9);
+    return text;
+}
+
 const char *option_set_lease(const struct option_value *value)
 {
     int64_t ns = ACTOR_LEASE_LONGEST;
@@ -61,7 +72,7 @@ const char *option_set_lease(const struct option_value *value)
         ns = ACTOR_LEASE_SHORTEST;
     } else if (strcmp(value->text, "longest") != 0 &&
                (spelling_parse_seconds(value->text, &ns) != NULL || ns <= 0)) {
-        return "must be a number of seconds from 2 gap to 2 cycle + 2 gap, shortest or longest";
+        return describe_leases(value->group);
     }
     return group_error(value->group, actor_config_set_lease(value->group->config, ns));
 }

@@ -13,8 +13,6 @@
 // longest allowed leadership period (`cycle`).
 #define SETTLE_MAX_NS (604800 * NS_PER_S)
 
-#define LEASE_BOUNDS "lease must be 2 gap to 2 cycle + 2 gap"
-
 #define DRAIN_MAX_NS (86400 * NS_PER_S)
 #define LEAVE_AFTER_MAX_NS (604800 * NS_PER_S)
 
@@ -215,13 +213,22 @@ void actor_config_set_final_leave(struct actor_config *config, actor_event_fn *o
     config->final_leave_context = context;
 }
 
+static int refuse_lease(struct actor_config *config, const char *setter)
+{
+    int64_t min_ns = params_lease_ns(&config->params, ACTOR_LEASE_SHORTEST);
+    int64_t max_ns = params_lease_ns(&config->params, ACTOR_LEASE_LONGEST);
+    return config_error(&config->errors, setter,
+                        "lease must be %.9g to %.9g s, which is 2 gap to 2 cycle + 2 gap",
+                        (double)min_ns / NS_PER_S, (double)max_ns / NS_PER_S);
+}
+
 int actor_config_set_lease(struct actor_config *config, int64_t lease_ns)
 {
     if (config == NULL) {
         return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     if (lease_ns < ACTOR_LEASE_SHORTEST) {
-        return config_error(&config->errors, __func__, LEASE_BOUNDS);
+        return refuse_lease(config, __func__);
     }
     config->lease_ns = lease_ns;
     return config_error_clear(&config->errors, __func__);
@@ -426,11 +433,10 @@ int64_t actor_config_leave_time(const struct actor_config *config,
     return 0;
 }
 
-static const char *check_lease(const struct actor_config *config)
+static bool is_lease_allowed(const struct actor_config *config)
 {
-    bool is_allowed = config->lease_ns <= 0 ||
-                      params_lease_ns(&config->params, config->lease_ns) == config->lease_ns;
-    return is_allowed ? NULL : LEASE_BOUNDS;
+    return config->lease_ns <= 0 ||
+           params_lease_ns(&config->params, config->lease_ns) == config->lease_ns;
 }
 
 static const char *check_settle(const struct actor_config *config)
@@ -442,14 +448,19 @@ static const char *check_settle(const struct actor_config *config)
 }
 
 // Checks the constraints between settings, which may have been set in any order.
-static const char *check_constraints(const struct actor_config *config)
+static int check_constraints(struct actor_config *config)
 {
     const char *problem = params_validate(&config->params);
-    problem = problem != NULL ? problem : check_lease(config);
+    if (problem == NULL && !is_lease_allowed(config)) {
+        return refuse_lease(config, NULL);
+    }
     if (problem == NULL && config->voters.count > 0) {
         problem = voting_config_check_params(&config->params);
     }
-    return problem != NULL ? problem : check_settle(config);
+    if (problem == NULL) {
+        problem = check_settle(config);
+    }
+    return problem != NULL ? config_error(&config->errors, NULL, "%s", problem) : ACTOR_OK;
 }
 
 int actor_config_check(struct actor_config *config)
@@ -458,6 +469,5 @@ int actor_config_check(struct actor_config *config)
         return config_error_null(NULL, __func__);
     }
     int error = config_error_check(&config->errors);
-    const char *problem = error == ACTOR_OK ? check_constraints(config) : NULL;
-    return problem != NULL ? config_error(&config->errors, NULL, "%s", problem) : error;
+    return error == ACTOR_OK ? check_constraints(config) : error;
 }
