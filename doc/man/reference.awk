@@ -38,7 +38,7 @@ FNR == 1 && NR > 1 {
     sub(/.*\//, "", header)
     print ".SH " toupper(header)
 }
-FNR == 1 || NR == 2 || (/^#/ && !/^#define actor_/) || /^extern "C"/ || (/^}$/ && code == "") { next }
+FNR == 1 || NR == 2 || (/^#/ && !/^#define (actor_|ACTOR_VERSION_)/) || /^extern "C"/ || (/^}$/ && code == "") { next }
 /^\/\/ --- / {
     tell_code()
     tell_text()

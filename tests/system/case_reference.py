@@ -224,3 +224,13 @@ def reference_contents(world: World) -> None:
     names = [re.sub(r"\.\d.*", "", page.name) for page in files(*MAN_PAGES)]
     missing += [name for name in names if f"`man {name}`" not in contents]
     check(not missing, f"doc/README.md lacks {missing}")
+
+
+@case(seconds=1)
+def version_macro_is_that_of_the_release(world: World) -> None:
+    """ACTOR_VERSION_NUMBER encodes the version in configure.ac."""
+    del world
+    found = re.search(r"^AC_INIT\(.*\[(\d+)\.(\d+)\.(\d+)\]", (ROOT / "configure.ac").read_text(), re.MULTILINE)
+    major, minor, patch = map(int, found.groups())
+    line = f"#define ACTOR_VERSION_NUMBER {major * 1000000 + minor * 1000 + patch}"
+    check(line in (ROOT / "include/asyncactor/actor.h").read_text().splitlines(), f"actor.h needs: {line}")
