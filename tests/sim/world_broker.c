@@ -1,12 +1,20 @@
 // SPDX-License-Identifier: MIT
 #include "world_broker.h"
 
+#include "sim/world/sim_network.h"
 #include "sim/world/sim_records.h"
 
 void world_kill_behind_bridge(struct world *w, int index)
 {
     w->nodes[index].has_will = false;
     world_kill(w, index);
+}
+
+void world_close_at_broker(struct world *w, int index)
+{
+    world_cut(w, index, true);
+    w->nodes[index].dropped = true;
+    network_update_presence(w, index);
 }
 
 static bool is_receiving(const struct member *member)
@@ -16,11 +24,10 @@ static bool is_receiving(const struct member *member)
 
 static void send_will_now(struct world *w, int about)
 {
-    w->nodes[about].record = 0;
+    enum input_type type = network_take_will(w, about);
     for (int to = 0; to < w->count; to++) {
         if (to != about && is_receiving(&w->nodes[to])) {
-            struct input will = {.type = INPUT_PEER_GONE,
-                                 .peer.name = name_of(w->nodes[about].name)};
+            struct input will = {.type = type, .peer.name = name_of(w->nodes[about].name)};
             sim_records_receive(w, to, &will, world_input);
             world_input(w, to, will);
         }

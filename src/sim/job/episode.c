@@ -29,7 +29,7 @@ struct episode {
 
 static bool is_prompt(const struct episode_plan *plan)
 {
-    return plan->has_presence && plan->takeover == TAKEOVER_AT_ONCE;
+    return plan->has_presence && plan->takeover == TAKEOVER_AT_ONCE && !plan->holds;
 }
 
 struct job_rules episode_rules(const struct episode_plan *plan, int64_t grace_ns)
@@ -74,6 +74,7 @@ struct world_config episode_world(const struct episode_plan *plan, struct prng *
                                            .latency = latency,
                                            .silence_ns = keepalive_ns * 3 / 2},
                                  .takeover = plan->takeover,
+                                 .holds = plan->holds,
                                  .has_roster = true};
 }
 

@@ -101,10 +101,10 @@ struct sim_packet *sim_packet_new(const struct message *m)
     return packet;
 }
 
-struct sim_packet *sim_packet_new_presence(const struct peer *peer, bool here)
+struct sim_packet *sim_packet_new_presence(const struct peer *peer, enum input_type type)
 {
     struct sim_packet *packet = sim_packet_new(&(struct message){.node = peer->name});
-    packet->type = here ? INPUT_PEER_PRESENT : INPUT_PEER_GONE;
+    packet->type = type;
     packet->incarnation = peer->incarnation;
     return packet;
 }

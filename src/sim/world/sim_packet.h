@@ -8,8 +8,7 @@
 struct sim_packet;
 
 struct sim_packet *sim_packet_new(const struct message *message); // the caller owns one reference
-struct sim_packet *sim_packet_new_presence(const struct peer *peer,
-                                           bool here);        // creates a presence notification
+struct sim_packet *sim_packet_new_presence(const struct peer *peer, enum input_type type);
 struct sim_packet *sim_packet_new_question(struct name name); // for the node `name` (rule H4)
 // Creates a pseudo-packet by which the simulated application reports that it has stopped working on
 // a shard that its node has lost (rule S4). `works` identifies the shard: 1 for the first that the
