@@ -4,8 +4,8 @@
 #include "core/base/predicates.h"
 #include "core/election/handover.h"
 #include "core/election/turn_lease.h"
-#include "core/lease/candidates.h"
 #include "core/lease/lease_waits.h"
+#include "core/lease/standby.h"
 #include "core/lease/steady.h"
 #include "core/lease/voter.h"
 #include "core/membership/doubt.h"
@@ -31,10 +31,7 @@ int64_t engine_steady_until_ns(const struct engine *e)
 #if CORE_HAS_LEASE
 bool engine_awaits_silent_leader(const struct engine *e)
 {
-    if (!trusts_only_lease(e) || e->lease.state != LEASE_IDLE || !is_lease_candidate(e, SELF)) {
-        return false;
-    }
-    return e->now_ns < e->lease_waits.resumed_ns + e->lease_waits.missed_length_ns;
+    return e->now_ns >= standby_unanswered_ns(e);
 }
 
 int64_t engine_lease_ns(const struct engine *e)

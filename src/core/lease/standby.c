@@ -266,12 +266,28 @@ void standby_due(struct engine *e, struct effects *fx)
     }
 }
 
+int64_t standby_unanswered_ns(const struct engine *e)
+{
+    const struct lease_waits *waits = &e->lease_waits;
+    if (!trusts_only_lease(e) || e->now_ns >= waits->resumed_ns + waits->missed_length_ns) {
+        return NEVER;
+    }
+    if (e->lease.state != LEASE_IDLE || !is_eligible(e)) {
+        return NEVER;
+    }
+    return waits->resumed_ns + e->params.gap_ns;
+}
+
 int64_t standby_due_ns(const struct engine *e)
 {
     const struct standby *standby = &e->standby;
     int64_t at_ns = earlier(standby->wake_ns, earlier(standby->offer_ns, standby->relay_ns));
     if (e->lease.state == LEASE_IDLE && is_eligible(e)) {
         at_ns = earlier(at_ns, claim_ns(e, candidate_rank(e)));
+    }
+    // The driver logs the wait after this step.
+    if (standby_unanswered_ns(e) > e->now_ns) {
+        at_ns = earlier(at_ns, standby_unanswered_ns(e));
     }
     return at_ns;
 }

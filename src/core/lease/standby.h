@@ -20,6 +20,10 @@ void standby_init_received(struct engine *e);
 // Sends this follower's replies and leadership claims that are due. Call only for a timer input,
 // because the receive queue is empty then.
 void standby_due(struct engine *e, struct effects *fx);
+// While `hold` makes this node wait for a leader that it has not heard, returns the time by which
+// that leader should have responded; otherwise NEVER (rule L1).
+int64_t standby_unanswered_ns(const struct engine *e);
+
 int64_t standby_due_ns(const struct engine *e);
 
 #endif

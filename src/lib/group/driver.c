@@ -75,8 +75,14 @@ static bool blames_callback(struct actor *actor)
     return true;
 }
 
-static void log_first_wait(const struct actor *actor)
+static void log_first_wait(struct actor *actor)
 {
+    bool was_waiting = actor->awaits_silent_leader;
+    actor->awaits_silent_leader = engine_awaits_silent_leader(actor->engine);
+    if (was_waiting || !actor->awaits_silent_leader) {
+        return;
+    }
+
     int64_t lease_ns = engine_lease_ns(actor->engine);
     link_log(actor->link, ACTOR_LOG_NOTICE,
              "%s: no steady leader has responded, but a silent one may still have its lease of %g "
@@ -87,10 +93,6 @@ static void log_first_wait(const struct actor *actor)
 
 static void log_note(struct actor *actor, enum note note, struct name node)
 {
-    bool has_listened = note == NOTE_JOIN_FIRST || note == NOTE_JOIN_RING;
-    if (has_listened && engine_awaits_silent_leader(actor->engine)) {
-        log_first_wait(actor);
-    }
     if (note == NOTE_SUSPENDED && blames_callback(actor)) {
         return;
     }
@@ -477,6 +479,7 @@ static void step_once(struct actor *actor, const struct input *input,
         recorder_end(actor->recorder, actor->engine, &link->effects);
     }
     driver_publish_roles(actor); // do this first: event callbacks may query the roles
+    log_first_wait(actor);
     apply_effects(actor, input->now_ns);
 }
 

@@ -116,7 +116,8 @@ struct actor {
     // True once the warning about missing acknowledgements (rule J3) has been logged. Reset
     // when this node becomes the leader.
     bool is_unacked;
-    bool has_blamed_callback; // the warning about a blocking callback has been logged
+    bool awaits_silent_leader; // as of the last step; the log has said so
+    bool has_blamed_callback;  // the warning about a blocking callback has been logged
     // Set by actor_retain_lease(): after stepping down as leader, this node keeps its lease until
     // the application has stopped its work (rule L7).
     bool retains_lease;
