@@ -200,6 +200,7 @@ TEST(null_is_no_setting)
         actor_link_config_set_key(NULL, "a"),
         actor_link_config_set_keys(NULL, "a"),
         actor_link_config_set_client_id(NULL, "a"),
+        actor_link_config_set_hold(NULL, true),
         actor_link_config_set_keepalive(NULL, 5),
         actor_link_config_set_tag(NULL, "a", "b"),
         actor_link_config_set_tag(to, NULL, "b"),

@@ -61,6 +61,23 @@ def election_in_python(world: World) -> None:
     check_one_works(world, [start(world, name, manual.block("election-python")) for name in ("one", "two")])
 
 
+@case(seconds=60, timing=DEFAULTS)
+def election_in_python_with_hold(world: World) -> None:
+    """With hold=yes in its URL, the program stays in its block through a restart of the broker."""
+    world.start_broker()
+    source = manual.block("election-python").replace(BROKER, BROKER + "?hold=yes").replace("lease=3", "lease=10")
+    source += '        print("the role has ended", flush=True)\n'
+    copies = [start(world, name, source) for name in ("one", "two")]
+    leader = await_work(world, copies)
+    world.broker.kill()
+    wait_until(now() + 2)
+    world.broker.start()
+    wait_until(now() + 15)
+    check(await_work(world, copies, 2) is leader and work_of(leader) == leader.lines, leader.lines)
+    leader.kill()
+    await_work(world, [copy for copy in copies if copy is not leader])
+
+
 @case(seconds=40, timing=DEFAULTS)
 def election_in_readme(world: World) -> None:
     """So does the README's Python program."""

@@ -50,6 +50,10 @@ VOTING_ROWS = (
 VOTING_CABLE = Row("vote-cable", "cable", (2,), votes=True, witness=True)  # a host's death removes the carrier
 HOOK_ROWS = tuple(dataclasses.replace(row, name=f"{row.name}-hooks", hooks=True) for row in ROWS)
 SERVE_ROWS = (Row("udp-serve", "udp", (2,), is_declared=True), Row("mqtt-serve", "mqtt", (2,), is_declared=True))
+HOLD_ROWS = (
+    Row("mqtt-hold", "mqtt", (2,), ("--hold",)),
+    Row("mqtt-hold-serve", "mqtt", (2,), ("--hold",), is_declared=True),
+)
 PREDICTION_ROWS = (
     Row("udp-predict", "udp", (2, 3), KEY, is_declared=True),
     Row("mqtt-predict", "mqtt", (2, 3), KEY, is_declared=True),
@@ -170,7 +174,7 @@ def play_loss(fleet: Fleet, _number: int, _count: int) -> Figure:
 def matrix() -> list[Cell]:
     return [
         fault_cell(row, size, fault)
-        for row in (*ROWS, *LINK_ROWS, *SERVE_ROWS)
+        for row in (*ROWS, *LINK_ROWS, *SERVE_ROWS, *HOLD_ROWS)
         for size in row.sizes
         for fault in FAULTS
         if fault.applies_to(row)
@@ -181,7 +185,7 @@ def services() -> list[Cell]:
     """The smallest fleet of each row, and for `run` one of three, where the leader has a choice."""
     return [
         fault_cell(row, size, fault)
-        for row in (*ROWS, *HOOK_ROWS, *SERVE_ROWS)
+        for row in (*ROWS, *HOOK_ROWS, *SERVE_ROWS, HOLD_ROWS[1])
         for size in sorted({row.sizes[0], row.sizes[0] if row.hooks else 3})
         for fault in SERVICE_FAULTS
         if fault.applies_to(row)
@@ -196,6 +200,7 @@ def votes() -> list[Cell]:
     faults[LINK_ROWS[0]] = tuple(fault for fault in FAULTS if fault.name == "silent")
     basic = tuple(fault for fault in (*common, *voting.FAULTS) if fault.name in ("cut", "term", "peer-cut"))
     faults[dataclasses.replace(VOTING_ROWS[0], name="vote-serve", is_declared=True)] = basic
+    faults[dataclasses.replace(VOTING_ROWS[1], name="vote-hold", options=(*KEY, "--hold"))] = basic
     faults[dataclasses.replace(VOTING_ROWS[0], name="vote-hooks", hooks=True)] = basic[1:]
     return [
         fault_cell(row, size, fault)
