@@ -75,6 +75,18 @@ def line_warns_of_a_container(world: World) -> None:
     check("actorctl -s" in line.log[0], line.log)
 
 
+@case(seconds=20, timing=DEFAULTS)
+def line_names_a_dot_in_its_group(world: World) -> None:
+    """A broker that delivers nothing may be a RabbitMQ, but only if the topic has a dot."""
+    rules = world.dir / "rules"
+    rules.write_text("topic write actor/#\n")
+    world.start_broker("allow_anonymous true", f"acl_file {rules}")
+    for suffix in ".daily", "-daily":
+        line = Job(world, suffix).start()
+        world.wait("a warning", START, lambda line=line: line.said("does not deliver"))
+        check(bool(line.said("on RabbitMQ.*without a dot")) == ("." in suffix), line.log)
+
+
 @case(seconds=10, timing=DEFAULTS)
 def run_escapes_a_missing_program(world: World) -> None:
     """The name of a program that cannot run does not reach the terminal raw."""

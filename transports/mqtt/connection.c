@@ -190,10 +190,14 @@ void mqtt_connection_report_send_only(struct actor_transport *transport, const s
     const char *rights = transport->negotiation.connect_params.version == MQTT_5
                              ? "publish to that topic, but not subscribe"
                              : "lack read or write access to that topic";
+    const char *dot_hint = strchr(topic->text, '.') != NULL
+                               ? "; on RabbitMQ, which turns a dot into a level, use a group and "
+                                 "a prefix without a dot"
+                               : "";
     snprintf(reason, sizeof reason,
              "the broker accepts messages on %s but does not deliver them; check the ACL: this "
-             "user may %s",
-             topic->text, rights);
+             "user may %s%s",
+             topic->text, rights, dot_hint);
     mqtt_presence_send_will(transport->presence);
     mqtt_presence_down(transport->presence);
     mqtt_publish_schedule_flush(transport);
