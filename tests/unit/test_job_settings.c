@@ -40,6 +40,7 @@ static const struct {
     {"-t local: -g -- true", "a command goes after --"},
     {"-t local: -g a --grace 5", "needs a command"},
     {"-t local: -g a --grace 5 --", "needs a command"},
+    {"-t local: -g a --restart", "needs a command"},
     {"-t local: -g a --grace 86401 -- true", "must be 0 to 86400 s"},
 };
 

@@ -562,6 +562,20 @@ TEST(only_a_repeated_interruption_is_a_failed_start)
     ck_assert_int_eq(placement->self->troubles, TROUBLE_FAILED | TROUBLE_FAILED_START);
 }
 
+TEST(command_that_is_retried_has_no_failed_start_and_forms_a_series)
+{
+    placement->is_retried = true;
+    for (int i = 0; i < SERIES_QUICK_FAILURES; i++) {
+        ck_assert(!failure_series_lasts(&placement->series, now_ns));
+        now_ns += 8 * S;
+        lead_with(1);
+        placement_command_ended(placement, true, false, now_ns);
+        placement_set_leader(placement, false, now_ns);
+        ck_assert_int_eq(placement->self->troubles, TROUBLE_FAILED);
+    }
+    ck_assert(failure_series_lasts(&placement->series, now_ns));
+}
+
 // The role ends at once. The runner is frozen, or its report was still on its way.
 TEST(grace_period_needs_a_reported_start, .loops = 2)
 {

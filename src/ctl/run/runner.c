@@ -41,6 +41,11 @@ enum {
 #define READY_MAX_NS NS_PER_S
 #define ADDRESS_GRACE_NS (86400 * NS_PER_S)
 
+// The pause before a restart doubles up to the maximum, until a command has run for STABLE_NS.
+// After a shorter first pause, the runner would be back before the role has moved.
+enum { PAUSE_MIN_MS = 2000, PAUSE_MAX_MS = 16000 };
+#define STABLE_NS (10 * NS_PER_S)
+
 const char run_clock_error[] =
     "the agent's CLOCK_BOOTTIME differs from this process's, so its deadlines cannot be kept: run "
     "actorctl on the agent's host and in its time namespace";
@@ -69,6 +74,8 @@ struct runner {
     bool has_started;                     // the supervisor has reported that the command started
     pid_t group;                          // the command's process group; 0: none
     int failure;                          // an exit status that overrides the command's; 0: none
+    int pause_ms;                         // the last pause before a restart; 0: none
+    bool must_restart;
     bool has_warned_of_never;
     bool has_ended;
     int status;
@@ -466,6 +473,9 @@ static void handle_command_end(struct runner *runner, const struct report *repor
     if (runner->settings->is_job) {
         log_kill(runner, report, was_stopped);
     }
+    if (runner->idle_ns - runner->started_ns >= STABLE_NS) {
+        runner->pause_ms = 0;
+    }
     if (is_lock && was_stopped && !runner->control.is_leaving) {
         stop_and_exit(runner, RUN_NO_LOCK,
                       "the lock was not renewed in time, so the command was stopped");
@@ -474,7 +484,9 @@ static void handle_command_end(struct runner *runner, const struct report *repor
         stop_and_exit(runner, RUN_NOT_LEADER, "the role has ended, so the command was stopped");
     }
     if (!was_stopped && !runner->control.is_leaving) {
-        runner->outcome = report->status == 0 ? "finished" : "failed";
+        // A command that must keep running has failed with any status.
+        runner->must_restart = runner->settings->restarts;
+        runner->outcome = report->status == 0 && !runner->must_restart ? "finished" : "failed";
         runner->task_failure = task_failure_of(&runner->settings->task, report->status);
     }
     if (!was_stopped || runner->control.is_leaving) {
@@ -564,16 +576,59 @@ static int watch_signals(void)
     return signalfd(-1, &ends, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-// Releases all resources. Waits briefly for the supervisor process to exit, because service
-// managers complain of leftover processes.
-static void close_runner(struct runner *runner)
+// Forgets all but the process's resources, so that the agent sees a new runner.
+static void reset_runner(struct runner *runner)
 {
-    struct pollfd end = {.fd = runner->supervisor.fd, .events = POLLIN};
+    const struct run_settings *settings = runner->settings;
+    *runner = (struct runner){
+        .settings = settings,
+        .agent = runner->agent,
+        .cgroup = runner->cgroup,
+        .supervisor = runner->supervisor,
+        .signals = runner->signals,
+        .timer_fd = runner->timer_fd,
+        .parent = runner->parent,
+        .pause_ms = runner->pause_ms,
+        .role = {.kind = settings->kind, .gap_ns = settings->gap_ns},
+        .control = {.grace_ns = settings->is_address ? ADDRESS_GRACE_NS : settings->grace_ns},
+        .subscription = {.path = settings->lock, .group = settings->group, .on_event = on_event},
+        .outcome = "left",
+        .idle_ns = clock_boottime_ns()};
+    if (settings->kind == ROLE_STEADY) {
+        runner_registration_init(&runner->registration, settings->grace_ns, settings->never_waits,
+                                 settings->is_address, settings->is_confined);
+        runner_registration_name(&runner->registration, settings->command, settings->subject);
+        runner->subscription.query = runner->registration.query;
+    }
+    runner->subscription.agent = &runner->agent;
+    runner->subscription.context = runner;
+}
+
+static void report_outcome(struct runner *runner)
+{
     if (runner->task_failure.time_ns == 0) {
         runner->task_failure.time_ns = runner->down_ns;
     }
     runner_registration_end(&runner->registration, &runner->agent, runner->outcome,
                             &runner->task_failure);
+}
+
+// The agent has no runner during the pause, and therefore hands the role over. A signal ends the
+// pause, and follow_role() then returns at once.
+static void pause_for_restart(struct runner *runner)
+{
+    subscription_close(&runner->subscription);
+    reset_runner(runner);
+    runner->pause_ms = MIN(MAX(2 * runner->pause_ms, PAUSE_MIN_MS), PAUSE_MAX_MS);
+    poll(&(struct pollfd){.fd = runner->signals, .events = POLLIN}, 1, runner->pause_ms);
+    read_signal(runner);
+}
+
+// Releases all resources. Waits briefly for the supervisor process to exit, because service
+// managers complain of leftover processes.
+static void close_runner(struct runner *runner)
+{
+    struct pollfd end = {.fd = runner->supervisor.fd, .events = POLLIN};
     shutdown(end.fd, SHUT_WR);
     poll(&end, 1, SUPERVISOR_EXIT_MS);
     close(end.fd);
@@ -585,23 +640,8 @@ static void close_runner(struct runner *runner)
 
 int run_task(const struct agent *agent, const struct run_settings *settings)
 {
-    struct runner runner = {
-        .settings = settings,
-        .agent = *agent,
-        .role = {.kind = settings->kind, .gap_ns = settings->gap_ns},
-        .control = {.grace_ns = settings->is_address ? ADDRESS_GRACE_NS : settings->grace_ns},
-        .subscription = {.path = settings->lock, .group = settings->group, .on_event = on_event},
-        .outcome = "left",
-        .parent = getppid(),
-        .idle_ns = clock_boottime_ns()};
-    if (settings->kind == ROLE_STEADY) {
-        runner_registration_init(&runner.registration, settings->grace_ns, settings->never_waits,
-                                 settings->is_address, settings->is_confined);
-        runner_registration_name(&runner.registration, settings->command, settings->subject);
-        runner.subscription.query = runner.registration.query;
-    }
-    runner.subscription.agent = &runner.agent;
-    runner.subscription.context = &runner;
+    struct runner runner = {.settings = settings, .agent = *agent, .parent = getppid()};
+    reset_runner(&runner);
     if (settings->kind != ROLE_LOCK) { // the agent holds a lock until its command is dead
         orphan_await();
     }
@@ -618,7 +658,14 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
         fprintf(stderr, "actorctl: cannot create a signalfd or timerfd: %s\n", strerror(errno));
         stop_and_exit(&runner, RUN_ERROR, NULL);
     }
+
     follow_role(&runner);
+    report_outcome(&runner);
+    while (runner.must_restart) {
+        pause_for_restart(&runner);
+        follow_role(&runner);
+        report_outcome(&runner);
+    }
     close_runner(&runner);
     return runner.status;
 }

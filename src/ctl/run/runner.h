@@ -24,6 +24,7 @@ struct run_settings {
     bool is_address;    // the task holds addresses, and has a `view`
     bool is_confined;   // the task has only processes and addresses, or reports its resources
     bool is_job;        // the agent is the parent, and has started this runner for its command
+    bool restarts;      // when the task ends by itself, pause and then register again
     struct task task;
 };
 

@@ -384,6 +384,12 @@ static struct receiver *new_receiver(struct group_alerts *alerts, const struct h
     const struct alert_times times = times_of(alerts->group);
     const struct alert_record record = record_of(to, &times);
     alert_sender_init(&to->sender, &times, random_seed());
+    // A greeting that all are there would read as an all-clear for a command that keeps failing,
+    // so the receiver is taken to know that nobody is missing.
+    if (alerts->group->agent->settings->restarts_job) {
+        to->sender.last.is_known = true;
+        to->sender.last.set.has_stations = alerts->group->settings->has_stations;
+    }
     to->follower.knowledge.covered_ns = to->sender.last.covered_ns;
     alert_record_decode(file, &record);
     return to;

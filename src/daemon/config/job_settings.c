@@ -187,6 +187,9 @@ void job_settings_complete(struct settings *settings, struct diagnostics *errors
         if (is_given(settings, "grace")) {
             diagnostics_add(errors, "--grace", "this needs a command after --");
         }
+        if (settings->restarts_job) {
+            diagnostics_add(errors, "--restart", "this needs a command after --");
+        }
         return;
     }
 

@@ -119,6 +119,7 @@ struct settings {
     enum actor_log_level log_level;
     char **command;        // the job: the words after `--`, borrowed from argv; NULL: none
     int64_t grace_ns;      // of the job; -1: not set
+    bool restarts_job;     // the job's command starts again when it has ended by itself
     bool has_default_name; // the job's agent takes the first free name of job_name()
     bool is_unconfigured;  // neither a group nor a transport was given
     bool check, help, usage, version;

@@ -122,10 +122,10 @@ static bool reserve_name(const struct settings *settings)
 
 // Tells the runner that it belongs to a job (service/host/cmd/cmd_run.c). It inherits the socket's
 // inode, because a file capability of actord closes /proc/PID/fd to other processes.
-static bool prepare_runner(void)
+static bool prepare_runner(const struct settings *settings)
 {
     char value[32];
-    snprintf(value, sizeof value, "%d", job.inode);
+    snprintf(value, sizeof value, "%d%s", job.inode, settings->restarts_job ? ",restart" : "");
     return fcntl(job.inode, F_SETFD, 0) == 0 && setenv("ACTORD_JOB", value, 1) == 0 &&
            setenv("ACTORCTL_SOCKET", job.path, 1) == 0;
 }
@@ -159,7 +159,7 @@ static _Noreturn void become_runner(const char *program, const struct settings *
     setsid();
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     sigprocmask(SIG_SETMASK, mask, NULL);
-    if (getppid() == agent && prepare_runner()) {
+    if (getppid() == agent && prepare_runner(settings)) {
         execv(program, (char *const *)words);
         dprintf(STDERR_FILENO, "actord: cannot run %s: %s\n", program, strerror(errno));
     }
@@ -169,7 +169,8 @@ static _Noreturn void become_runner(const char *program, const struct settings *
 int job_start(const struct settings *settings, const sigset_t *mask)
 {
     char program[PATH_MAX];
-    int status = job_check_program(settings);
+    // Under --restart, a missing program is a failure like any other, which the group then reports.
+    int status = settings->restarts_job ? 0 : job_check_program(settings);
     if (status != 0) {
         return status;
     }
@@ -196,6 +197,9 @@ int job_start(const struct settings *settings, const sigset_t *mask)
             ACTOR_LOG_NOTICE,
             "group %s: %s will run while this node leads; for the state: actorctl -s %s status",
             settings->groups[0].name, printable_text(settings->command[0]).text, job.path);
+    }
+    if (settings->restarts_job) {
+        job_check_program(settings);
     }
     return 0;
 }

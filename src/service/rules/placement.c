@@ -195,6 +195,9 @@ void placement_command_ended(struct placement *placement, bool has_failed, bool 
     placement->has_counted = true;
     // One early kill or lost cable does not show that the host cannot start the service.
     bool may_start = placement->has_run || (is_external && !placement->was_interrupted);
+    if (placement->is_retried) {
+        may_start = true;
+    }
     placement->was_interrupted = !placement->has_run;
     placement->self->troubles |= TROUBLE_FAILED | (may_start ? 0 : TROUBLE_FAILED_START);
     placement->self->backoff_end_ns = now_ns + (BACKOFF_NS << (placement->failures - 1));

@@ -38,6 +38,7 @@ struct placement {
     bool has_run;         // the service has been up for 10 s since it was last started here
     bool was_interrupted; // the last start ended early, and the service has not run for 10 s since
     bool is_restored;     // the last failure is a failed start from before this agent began
+    bool is_retried;      // its runner tries again by itself, so no failure is a failed start
     bool is_ranked;       // the members have had the time to report their optional checks
     int64_t serving_ns;   // since when this node has led and run all its commands, or 0
     int64_t up_ns;        // since when all resources have run too, or 0

@@ -288,7 +288,7 @@ static void load_failure(struct group_runners *state, const struct agent_group *
     json_t *stored =
         stored_record_open(&state->failure, group, "failure", FAILURE_FORMAT, has_memory);
     state->has_stored_failure = json_is_true(stored);
-    if (state->has_stored_failure) {
+    if (state->has_stored_failure && !state->placer.placement.is_retried) {
         placement_restore_failed_start(&state->placer.placement);
     }
     json_decref(stored);
@@ -742,6 +742,7 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     memset(state, 0, sizeof *state);
     placer_init(&state->placer, actor_link_name(group->agent->link), state->records,
                 HOST_TABLE_MAX);
+    state->placer.placement.is_retried = group->agent->settings->restarts_job;
     load_failure(state, group, has_memory);
     if (runner_table_next(&runners->table, group->settings->name, -1) >= 0) {
         agent_group_retain_lease(group);

@@ -10,6 +10,7 @@
 #include "daemon/config/raw_values.h"
 #include "daemon/hooks/hooks.h"
 #include "daemon/verdict/monitor.h"
+#include "job_failure.h"
 #include "outbox.h"
 #include "service/agent/failover/group_mode.h"
 #include "service/agent/failover/shard_holder.h"
@@ -25,6 +26,7 @@
 #define VACANCY_NS (6 * NS_PER_S)    // after so long without a leader, every host notifies
 #define VERDICT_NS (15 * NS_PER_S)   // by then, the verdict shows what a change of leader has left
 #define UNSETTLED_NS (15 * NS_PER_S) // between notifications while the role keeps moving
+#define AUTHOR_NS (40 * NS_PER_S)    // only its author sends a job's message for so long
 #define REWRITE_NS (10 * NS_PER_S)   // until a failed write is repeated
 
 enum { FORMAT = 1, FLUSH_POLL_MS = 2 };
@@ -161,10 +163,27 @@ static void follow_verdict(struct group_history *history)
         history->awaits_verdict = true;
         return;
     }
-    follow_condition(history, INCIDENT_FAILED, sentences[INCIDENT_FAILED]);
-    if (sentences[INCIDENT_FAILED] == NULL) {
+    bool has_failed = sentences[INCIDENT_FAILED] != NULL;
+    if (group->agent->settings->restarts_job) { // see follow_job()
+        has_failed |= monitor_has_cause(group, CAUSE_SERVICE_UNSTABLE);
+    } else {
+        follow_condition(history, INCIDENT_FAILED, sentences[INCIDENT_FAILED]);
+    }
+    if (!has_failed) {
         follow_condition(history, INCIDENT_REDUNDANCY_LOST, sentences[INCIDENT_REDUNDANCY_LOST]);
         follow_condition(history, INCIDENT_SHARD_FAILED, sentences[INCIDENT_SHARD_FAILED]);
+    }
+}
+
+static void follow_job(struct group_history *history)
+{
+    struct agent_group *group = history->group;
+    const struct incident *open = find_open(history, INCIDENT_FAILED);
+    char detail[SENTENCE_BYTES] = "";
+    history->awaits_verdict |= open != NULL || monitor_has_cause(group, CAUSE_SERVICE_UNSTABLE);
+    enum incident_cause cause = job_failure_news(group, &history->exchange.table, open, detail);
+    if (cause != INCIDENT_UNKNOWN) {
+        incidents_note(group, cause, NULL, detail);
     }
 }
 
@@ -230,10 +249,31 @@ static bool is_sender(const struct group_history *history, int64_t now_ns)
     return monitor_level(group) != LEVEL_UNKNOWN && now_ns - history->changed_ns >= VACANCY_NS;
 }
 
+static void enqueue_entries(struct group_history *history, bool sends, int64_t now_ns)
+{
+    const struct incident_table *table = &history->exchange.table;
+    const struct agent *agent = history->group->agent;
+    for (int i = table->count - 1; i >= 0; i--) {
+        struct incident *entry = &table->list[i];
+        bool is_own = strcmp(entry->from, actor_link_name(agent->link)) == 0;
+        bool is_due = sends;
+        if (entry->cause == INCIDENT_TEST) { // it is about the receivers of its host
+            is_due = is_own;
+        } else if (agent->settings->restarts_job && job_failure_is_message(entry)) {
+            // The role of a failing job moves faster than a server responds, and each new leader
+            // would send the message again.
+            is_due = is_own || (sends && now_ns - entry->learned_ns >= AUTHOR_NS);
+            history->awaits_verdict |= sends && !entry->is_sent;
+        }
+        if (is_due) {
+            outbox_enqueue(&history->outbox, entry);
+        }
+    }
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct group_history *history = timer->data;
-    const struct incident_table *table = &history->exchange.table;
     int64_t now_ns = clock_boottime_ns(), due_ns = tenures_run(&history->tenures);
     if (history->mode != agent_group_mode(history->group)) {
         history->mode = agent_group_mode(history->group);
@@ -255,14 +295,10 @@ static void on_timer(uv_timer_t *timer)
         memset(history->noted, 0, sizeof history->noted);
         history->transition = (struct transition){0};
     }
-    for (int i = table->count - 1; i >= 0; i--) {
-        struct incident *entry = &table->list[i];
-        bool is_own = strcmp(entry->from, actor_link_name(history->group->agent->link)) == 0;
-        // A test is about the receivers of its host.
-        if (entry->cause == INCIDENT_TEST ? is_own : sends) {
-            outbox_enqueue(&history->outbox, entry);
-        }
+    if (history->group->agent->settings->restarts_job && history->group->is_steady) {
+        follow_job(history);
     }
+    enqueue_entries(history, sends, now_ns);
     int64_t notify_ns = outbox_run(&history->outbox);
     int64_t exchange_ns = exchange_run(&history->exchange, history->group);
     int64_t save_ns = save(history, now_ns);
@@ -320,7 +356,11 @@ void incidents_runner_ended(struct agent_group *group, bool has_failed, const js
     }
     struct tenures *tenures = &history->tenures;
     if (tenures->exit_ns != 0 && tenures->exit.cause != INCIDENT_RUNNER_STOPPED) {
-        return; // the service is still down from the first failure
+        if (!has_failed || !group->agent->settings->restarts_job) {
+            return; // the service is still down from the first failure
+        }
+        // A job's command can fail again before any poll has seen it run.
+        exchange_add(&history->exchange, group, &tenures->exit);
     }
     json_int_t ago_ms = json_integer_value(json_object_get(report, "ago"));
     tenures->reported_ns = clock_boottime_ns();

@@ -9,6 +9,7 @@
 #include "daemon/hooks/notifier.h"
 #include "daemon/output/retained.h"
 #include "daemon/verdict/rules/verdict.h"
+#include "job_failure.h"
 
 #include "asyncactor/client.h"
 
@@ -104,6 +105,9 @@ static json_t *event_of(const struct agent_group *group, const struct incident *
     json_t *event = hook_event_new(HOOK_EVENT_INCIDENT, group->settings->name,
                                    actor_link_name(group->agent->link));
     json_object_update_new(event, incident_describe(entry));
+    if (group->agent->settings->restarts_job && job_failure_is_message(entry)) {
+        json_object_set_new(event, "text", job_failure_text(group, entry));
+    }
     return event;
 }
 
@@ -164,6 +168,18 @@ static const struct incident *next_after(const struct outbox *outbox, uint64_t t
     return next;
 }
 
+// Returns the receiver's next entry, or NULL. Passes over those that a job's hooks do not get.
+static const struct incident *next_for(const struct outbox *outbox, struct recipient *to)
+{
+    bool is_filtered = outbox->group->agent->settings->restarts_job && to->notifier.number > 0;
+    const struct incident *entry = next_after(outbox, to->done);
+    while (entry != NULL && is_filtered && to->current == 0 && !job_failure_is_message(entry)) {
+        to->done = entry->ticket;
+        entry = next_after(outbox, to->done);
+    }
+    return entry;
+}
+
 int64_t outbox_run(struct outbox *outbox)
 {
     int64_t now_ns = clock_boottime_ns(), due_ns = INT64_MAX;
@@ -173,7 +189,7 @@ int64_t outbox_run(struct outbox *outbox)
         if (to->notifier.number == 0 && to->current != 0) {
             confirm_publication(to);
         }
-        const struct incident *entry = next_after(outbox, to->done);
+        const struct incident *entry = next_for(outbox, to);
         if (entry != NULL && now_ns >= notifier_ready_ns(&to->notifier)) {
             deliver(to, entry);
         }

@@ -162,8 +162,9 @@ static void end_own(struct tenures *tenures, const struct actor_event *event)
     }
     bool has_failed = tenures->exit_ns != 0 && tenures->exit.cause == INCIDENT_SERVICE_FAILED;
     // The agent of a job stops because its command has failed, which is no second incident.
-    if (has_failed && end.cause == INCIDENT_AGENT_STOPPED &&
-        tenures->group->agent->settings->command != NULL) {
+    const struct settings *settings = tenures->group->agent->settings;
+    bool ends_with_command = settings->command != NULL && !settings->restarts_job;
+    if (has_failed && end.cause == INCIDENT_AGENT_STOPPED && ends_with_command) {
         end.cause = INCIDENT_SERVICE_FAILED;
     }
     if (end.cause == INCIDENT_SERVICE_FAILED && tenures->exit.cause == INCIDENT_SERVICE_FAILED) {

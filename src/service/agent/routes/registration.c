@@ -111,6 +111,22 @@ void registration_close(struct agent *agent, const struct stream *stream)
     runners_disconnect(agent, stream);
 }
 
+// Without --restart, the runner exits, and daemon/job/job.c logs its status.
+static void log_restart(const struct agent_group *group, const json_t *report)
+{
+    const struct settings *settings = group->agent->settings;
+    const char *cause = json_string_value(json_object_get(report, "cause"));
+    if (!settings->restarts_job || cause == NULL) {
+        return;
+    }
+    enum actor_log_level level =
+        strcmp(cause, "exit status 0") == 0 ? ACTOR_LOG_NOTICE : ACTOR_LOG_ERROR;
+    if (settings->log_level >= level) {
+        log_printf(level, "the command has ended with %s -> restarting it here or on another host",
+                   printable_text(cause).text);
+    }
+}
+
 void registration_report(struct agent_group *group, const json_t *body, struct response *response)
 {
     static const char *const states[] = {
@@ -124,6 +140,9 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
             continue;
         }
         bool serves = is_service(group, id);
+        if (serves && i == RUNNER_FAILED) {
+            log_restart(group, body);
+        }
         if (serves && i >= RUNNER_LEFT && i <= RUNNER_FAILED) {
             incidents_runner_ended(group, i == RUNNER_FAILED, body);
         }

@@ -26,12 +26,13 @@ static int run_for_shards(const struct agent *agent, const struct args *args,
     return run_shards(agent, settings, &layout, args->shards, NULL);
 }
 
-// `actord -- COMMAND` passes a descriptor of its socket's inode in `value` (daemon/job/job.c). The
-// command gets neither that descriptor nor the variable.
+// `actord -- COMMAND` passes "FD" or "FD,restart" in `value`, where FD is its socket's inode
+// (daemon/job/job.c). The command gets neither that descriptor nor the variable.
 static int run_for_job(struct agent agent, struct run_settings settings, const char *value)
 {
     int inode = (int)strtol(value, NULL, 10);
     settings.is_job = true;
+    settings.restarts = strstr(value, ",restart") != NULL;
     unsetenv("ACTORD_JOB");
     fcntl(inode, F_SETFD, FD_CLOEXEC);
     snprintf(agent.endpoint, sizeof agent.endpoint, "/proc/self/fd/%d", inode);
