@@ -1,0 +1,229 @@
+# SPDX-License-Identifier: MIT
+"""`actord --restart ... -- COMMAND` with a phone, at the default times."""
+
+import itertools
+import os
+import random
+import re
+import signal
+import subprocess
+
+import manual
+from cases import case
+from clock import check, now, require_virtual_clock, wait_until
+from ctl import ask, ctl
+from one_line import START, Job
+from typed_host import TypedHost, broker_places
+from webhook_server import Handler, Webhook
+from world import DEFAULTS, World
+
+HOURS = int(os.environ.get("HOURS", "1"))
+
+# While the file $2 exists, the command ends with the status 7, $3 seconds after its start.
+FRAGILE = """exec 9>>"$1"
+flock --nonblock 9 || echo 'worker: twice' >&2
+echo "worker: started $$" >&2
+[ -e "$2" ] || exec sleep 1000000
+sleep "$3"; exit 7"""
+
+
+class SlowHandler(Handler):
+    def end_headers(self):
+        wait_until(now() + 20)
+        super().end_headers()
+
+
+class Site:
+    """Lines with the manual's options for a phone."""
+
+    def __init__(self, world, names, *options, delay=0, command=None, keeps_state=False):
+        require_virtual_clock()
+        self.world, self.job, self.phone, self.keeps_state = world, Job(world), Webhook(world), keeps_state
+        self.broken = world.dir / f"{self.job.group}.broken"
+        self.command = command or ["sh", "-c", FRAGILE, "worker", self.job.lock, self.broken, delay]
+        self.options = "--restart", "--on", f"alert,incident={self.phone.url}", *options
+        self.lines = {}
+        for name in names:
+            self.start(name)
+
+    def start(self, name):
+        state = self.world.dir / f"{self.job.group}.{name}"
+        state.mkdir(exist_ok=True)
+        prefix = ["env", f"STATE_DIRECTORY={state}"] if self.keeps_state else []
+        self.lines[name] = self.job.line(self.command, "--name", name, *self.options, prefix=prefix)
+
+    def stop(self, name):
+        self.lines[name].terminate()
+        self.lines[name].expect(0, START)
+
+    def crash(self):
+        for line in self.lines.values():
+            line.signal(signal.SIGKILL, "command")
+        return now()
+
+    def deploy_badly(self):
+        self.broken.touch()
+        return self.crash()
+
+    def texts(self):
+        return [body["text"].removeprefix(f"{self.job.group}: ") for body in list(self.phone.taken)]
+
+    def await_text(self, number, seconds):
+        """Returns the message with that number, from 1 on, which must be the last."""
+        end = now() + seconds
+        while len(self.texts()) < number and now() < end:
+            wait_until(now() + 1)
+        check(len(self.texts()) == number, f"not {number} messages within {seconds} s: {self.texts()}")
+        return self.texts()[-1]
+
+    def expect_quiet(self, seconds, count=0):
+        wait_until(now() + seconds)
+        self.job.check_alone()
+        check(len(self.texts()) == count, self.texts())
+
+
+def play_outage(site, within=45):
+    site.expect_quiet(120)
+    for line in site.lines.values():
+        check(not line.said("error|actorctl:|warning(?!.*no-standby)"), line.log)
+    site.deploy_badly()
+    hosts = list(site.lines)
+    text = site.await_text(1, within)
+    check(text in [f"the command keeps failing, last with exit status 7 on {name}." for name in hosts], text)
+    for _ in range(25):
+        site.expect_quiet(11, 1)
+        check(all(ctl(line, "check").returncode in (1, 2) for line in site.lines.values()), "the verdict is ok")
+
+    site.broken.unlink()
+    text = site.await_text(2, 180)
+    check([text] == [f"the command works again, on {name}." for name in hosts if site.lines[name].is_running()], text)
+    site.expect_quiet(200, 2)
+    for line in site.lines.values():
+        check(line.said("error: the command has ended with exit status 7 -> restarting"), line.log)
+        check(not line.said("frozen|stopped or reconfigured"), line.log)
+        check(len(hosts) == 1 or ctl(line, "check").returncode == 0, ctl(line, "check"))
+
+
+@case(seconds=800, timing=DEFAULTS, slack=0.02)
+def line_reports_a_bad_deployment_once(world: World) -> None:
+    """A command that fails at once on two hosts gives one message, and its repair another, without a reload."""
+    play_outage(Site(world, "ab"))
+
+
+@case(seconds=800, timing=DEFAULTS, slack=0.02)
+def line_reports_once_to_a_slow_server(world: World) -> None:
+    """So does one that fails after 3 s on three hosts with --hold, although the role moves during the delivery."""
+    site = Site(world, "abc", "--hold", delay=3)
+    site.phone.RequestHandlerClass = SlowHandler
+    play_outage(site)
+
+
+@case(seconds=800, timing=DEFAULTS, slack=0.02)
+def line_alone_reports_a_bad_deployment(world: World) -> None:
+    """So does a single host."""
+    play_outage(Site(world, "a"))
+
+
+@case(seconds=30, timing=DEFAULTS)
+def line_of_the_manual_for_a_phone(world: World) -> None:
+    """The line of doc/election.md sends the first message that the page shows."""
+    world.start_broker()
+    phone, host = Webhook(world), TypedHost(world, "b", broker_places(world.broker.port))
+    subprocess.run(["install", "/dev/stdin", host.dir / "poller"], input=b"#!/bin/sh\nexit 7\n", check=True)
+    host.start("exec " + manual.block("election-phone").replace("https://ntfy.sh", phone.origin))
+    (body,) = world.wait("a message", 60, lambda: phone.taken)
+    expected = r"poller: the command keeps failing, last with exit status 7 on \S+@poller\."
+    check(re.fullmatch(expected, body["text"]), body)
+
+
+@case(seconds=150, timing=DEFAULTS, slack=0.02)
+def line_pauses_longer_and_longer(world: World) -> None:
+    """The pauses are 2, 4, 8 and 16 s, also after the status 0. Each start gets the same signals and descriptors."""
+    script = 'echo "worker: started" >&2; echo $(grep ^Sig[BI] /proc/self/status; ls /proc/self/fd); sleep $(cat "$0")'
+    duration = world.dir / "duration"
+    duration.write_text("0")
+    job = Job(world)
+    line = job.line(["sh", "-c", script, duration], "--restart")
+    world.wait("six starts", 70, lambda: len(job.starts()) == 6)
+    wait_until(now() + 1)
+    duration.write_text("12")
+    world.wait("a start after a long run", 40, lambda: len(job.starts()) == 8)
+    pauses = [round(later - earlier) for earlier, later in itertools.pairwise(line.times("started"))]
+    check(pauses == [2, 4, 8, 16, 16, 16, 12 + 2], pauses)
+    check(len(set(line.output.read_text().splitlines())) == 1, line.output.read_text())
+    check(line.said("notice: the command has ended with exit status 0") and not line.said("error"), line.log)
+
+    wait_until(now() + 13)  # into the next pause
+    line.terminate()
+    line.expect(0, 0.5)
+
+
+@case(seconds=200, timing=DEFAULTS, slack=0.02)
+def line_reports_a_missing_program(world: World) -> None:
+    """The lines stay, and run the program once it is there. With a state directory, they may all restart before."""
+    program = world.dir / "program"
+    site = Site(world, "ab", command=[program], keeps_state=True)
+    check("keeps failing, last with exit status 127" in site.await_text(1, 60), site.texts())
+    check(all(line.said("error: cannot run .*No such file") for line in site.lines.values()), "no error at the start")
+    wait_until(now() + 5)
+    for name in "ab":
+        site.stop(name)
+    subprocess.run(["install", "/dev/stdin", program], input=b"#!/bin/sh\nexec sleep 100000\n", check=True)
+    for name in "ab":
+        site.start(name)
+    check("works again" in site.await_text(2, 120), site.texts())
+
+
+@case(seconds=4500, timing=DEFAULTS, slack=0.05)
+def line_limits_messages_about_relapses(world: World) -> None:
+    """Of seven relapses within an hour, the phone learns of three, and of the last recovery when the hour is over."""
+    site = Site(world, "ab")
+    site.expect_quiet(60)
+    for _ in range(7):
+        site.deploy_badly()
+        wait_until(now() + 90)
+        site.broken.unlink()
+        wait_until(now() + 410)
+    check([text.split()[2] for text in site.texts()] == ["keeps", "works"] * 2 + ["keeps"], site.texts())
+    check("works again" in site.await_text(6, 400), site.texts())
+
+
+@case(seconds=600, timing=DEFAULTS, slack=0.05)
+def line_phone_gets_only_what_matters(world: World) -> None:
+    """A crash and a rolling restart send nothing. A test does, and so does a line that stays away."""
+    site = Site(world, "ab")
+    site.expect_quiet(120)
+    site.job.await_start(2, site.crash())
+    site.expect_quiet(120)
+    for name in "ab":
+        site.stop(name)
+        site.start(name)
+        site.expect_quiet(30)
+    check(any(entry["cause"] == "service-failed" for entry in ask(site.lines["a"], "history")), "no history")
+
+    check(ctl(site.lines["a"], "notify", "--test").returncode == 0, "the test has failed")
+    check(len(site.texts()) == 2 and all(text.startswith("Test from a") for text in site.texts()), site.texts())
+    site.stop("b")
+    check("1 of 2 is missing" in site.await_text(3, 180), site.texts())
+    site.stop("a")
+    site.expect_quiet(10, 3)
+
+
+@case(seconds=3600 * HOURS, timing=DEFAULTS, cpu_limit=120 * HOURS, slack=0.05)
+def line_phone_is_quiet_through_restarts(world: World) -> None:
+    """For HOURS hours, a line or the broker is away for under 20 s every ten minutes, and no message comes."""
+    site, dice = Site(world, "ab", *os.environ.get("LINE_OPTIONS", "").split()), random.Random(1)
+    site.expect_quiet(120)
+    for number in range(6 * HOURS):
+        name = ("a", None, "b", None, None, "a", "b")[number % 7]
+        away = (19, 1, dice.uniform(0, 19))[number % 3]
+        if name is None:
+            world.broker.kill()
+            wait_until(now() + away)
+            world.broker.start()
+        else:
+            site.stop(name)
+            wait_until(now() + away)
+            site.start(name)
+        site.expect_quiet(600 - away)
+        check(any(line.is_running() for line in site.lines.values()), "the command has not returned")
