@@ -197,6 +197,12 @@ AS_CASE([$with_check],
     [maybe], [PKG_CHECK_MODULES([CHECK], [check >= 0.15], [with_check=yes], [with_check=no])])
 AM_CONDITIONAL([HAVE_CHECK], [test "x$with_check" = xyes])
 
+# For the static files of a release, which build-aux/static.sh links.
+AC_ARG_ENABLE([standalone],
+    [AS_HELP_STRING([--enable-standalone],
+        [find the certificate authorities of any distribution, and ignore nsswitch.conf])])
+AM_CONDITIONAL([STANDALONE], [test "x$enable_standalone" = xyes])
+
 # For those who work on it.
 AC_ARG_ENABLE([werror],
     [AS_HELP_STRING([--enable-werror], [let a compiler warning end the build])])

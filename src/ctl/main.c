@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // actorctl: queries and controls a running agent, and runs commands only while its node leads.
+#include "base/os/standalone.h"
 #include "commands.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/cmd/cmd_check.h"
@@ -19,6 +20,7 @@ int main(int argc, char **argv)
     struct args args;
     struct agent agent = {0};
     char error_text[ERROR_MAX_BYTES];
+    standalone_init();
     if (argc > 1 && strcmp(argv[1], "--complete") == 0) {
         commands_complete(stdout, argc - 2, argv + 2);
         return STATUS_OK;

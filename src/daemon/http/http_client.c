@@ -3,6 +3,7 @@
 
 #include "asyncactor/actor.h"
 #include "base/os/secret_file.h"
+#include "base/os/standalone.h"
 
 #include <curl/curl.h>
 #include <stdio.h>
@@ -75,9 +76,12 @@ static long bundle_age_s(struct http_client *client, const char *path)
 static bool set_authorities(const struct http_target *target)
 {
     CURL *easy = target->easy;
-    const char *bundle = NULL, *folder = NULL;
-    curl_easy_getinfo(easy, CURLINFO_CAINFO, &bundle);
-    curl_easy_getinfo(easy, CURLINFO_CAPATH, &folder);
+    struct authorities system = standalone_authorities();
+    const char *bundle = system.bundle, *folder = system.folder;
+    if (folder == NULL) {
+        curl_easy_getinfo(easy, CURLINFO_CAINFO, &bundle);
+        curl_easy_getinfo(easy, CURLINFO_CAPATH, &folder);
+    }
     if (bundle != NULL) {
         curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, bundle_age_s(target->client, bundle));
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "tls.h"
 #include "base/os/endpoint.h"
+#include "base/os/standalone.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -151,11 +152,24 @@ static bool is_certificate_refused(const SSL *ssl)
     return SSL_get_certificate(ssl) != NULL && SSL_get_finished(ssl, &finished, 1) > 0;
 }
 
+// Returns a file of authorities that the caller must load too, or NULL.
+static const char *use_system_authorities(SSL_CTX *context)
+{
+    struct authorities system = standalone_authorities();
+    if (system.folder != NULL) {
+        SSL_CTX_load_verify_dir(context, system.folder);
+    } else {
+        SSL_CTX_set_default_verify_paths(context);
+    }
+    return system.bundle;
+}
+
 // Loads the CA, certificate and key files. Returns an error message in `text`, or NULL on success.
 static const char *load_files(SSL_CTX *context, const struct mqtt_broker *broker, char *text,
                               size_t size)
 {
-    const char *ca = broker->ca_file, *cert = broker->cert_file;
+    const char *ca = broker->ca_file != NULL ? broker->ca_file : use_system_authorities(context);
+    const char *cert = broker->cert_file;
     const char *key = broker->key_file != NULL ? broker->key_file : cert; // as in Paho
     const char *bad =
         ca != NULL && SSL_CTX_load_verify_file(context, ca) != 1                          ? ca
@@ -182,9 +196,6 @@ const char *mqtt_tls_load(struct mqtt_tls *tls, const struct mqtt_broker *broker
     tls->context = SSL_CTX_new(TLS_client_method());
     if (tls->context == NULL) {
         return no_memory;
-    }
-    if (broker->ca_file == NULL) {
-        SSL_CTX_set_default_verify_paths(tls->context);
     }
     SSL_CTX_set_verify(tls->context, SSL_VERIFY_PEER, NULL);
     if (broker->cert_file == NULL) {

@@ -3,6 +3,7 @@
 #include "resource.h"
 
 #include "base/os/path.h"
+#include "base/os/standalone.h"
 #include "base/util/time_units.h"
 #include "ctl/run/subprocess.h"
 
@@ -200,6 +201,11 @@ static enum resource_status request_url(struct resource *resource, const char *u
     curl_easy_setopt(handle, CURLOPT_URL, url);
     curl_easy_setopt(handle, CURLOPT_PROXY, "");
     curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, discard_body);
+    struct authorities system = standalone_authorities();
+    if (system.folder != NULL) {
+        curl_easy_setopt(handle, CURLOPT_CAINFO, system.bundle);
+        curl_easy_setopt(handle, CURLOPT_CAPATH, system.folder);
+    }
     CURLcode result = curl_easy_perform(handle);
     curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
     curl_easy_cleanup(handle);
