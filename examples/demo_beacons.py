@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Beacons and membership. Three agents and the C program examples/member share a private mosquitto. One agent is
-killed, one is frozen, and the broker is restarted. The demo fails if the event topic reports anything unexpected, or
-the program a false leave."""
+"""Membership and a job. Three agents, the C program examples/member and two hosts of a job share a private mosquitto.
+One agent is killed, one is frozen, the broker is restarted, and the job's host is killed. The demo fails if the event
+topic reports anything unexpected, the program a false leave, or if the job stops without a cause or runs twice."""
 
 import contextlib
 import json
@@ -26,6 +26,9 @@ OBSERVER = NAMES[0]  # the agent that runs throughout, and decodes the beacons
 CYCLE_S, GAP_S = 4.0, 0.75
 TIMEOUT_S = 60.0
 QUIET_S = 15.0  # how long the topic is watched after the broker's restart
+JOB_HOSTS = ("east", "west")
+LEASE_S = 5.0
+JOB = "trap 'echo stopped; exit' TERM; echo started; sleep 1000 & wait"
 
 Handler = Callable[[str], None]
 
@@ -44,6 +47,7 @@ class Site:
         self.holders: set[str] = set()
         self.absent: set[str] = set()
         self.is_subscribed = False
+        self.job_host: str | None = None
 
     def start(self, name: str, handler: Handler, *command: object) -> None:
         process = self.processes[name] = subprocess.Popen(
@@ -84,6 +88,21 @@ class Site:
         if name == OBSERVER:
             command.append("--events")
         self.start(name, self.on_agent, "env", f"STATE_DIRECTORY={state}", *command)
+
+    def start_line(self, name: str) -> None:
+        options = f"-t {self.url} -g job -n {name} --hold --lease {LEASE_S} --log error"
+        self.start(name, lambda line: self.on_job(name, line), ACTORD, *options.split(), "--", "sh", "-c", JOB)
+
+    def on_job(self, name: str, line: str) -> None:
+        if line not in ("started", "stopped"):
+            say(f"log      {line}")
+            return
+        say(f"job      {line} on {name}")
+        if line == "started" and self.job_host is not None:
+            raise Failed(f"the job runs on {self.job_host} too")
+        if line == "stopped" and name in self.processes:
+            raise Failed("the job has stopped although its host runs")
+        self.job_host = name if line == "started" else None
 
     def on_message(self, line: str) -> None:
         topic, _, payload = line.partition(":")
@@ -169,6 +188,11 @@ def run(site: Site) -> None:
     announce("The C program joins as delta. Expect one beacon a turn, which lists the latest senders.")
     site.start("delta", site.on_program, PROGRAM, "delta", site.url)
     site.expect("join", "delta")
+
+    announce(f"{' and '.join(JOB_HOSTS)} run `actord --hold --lease {LEASE_S:g} ... -- JOB`. Expect the job on one.")
+    for name in JOB_HOSTS:
+        site.start_line(name)
+    site.wait("the job", lambda: site.job_host)
     site.wait("turns of three members", lambda: len(site.holders) >= 3)
 
     announce(f"{killed} is killed. Expect its leave at once, because its connection closes.")
@@ -186,13 +210,18 @@ def run(site: Site) -> None:
     site.expect("join", frozen)
     site.absent.remove(frozen)
 
-    announce("The broker restarts. Expect no event on the topic, and none in the program.")
+    announce("The broker restarts. Expect no event on the topic and none in the program. The job runs on.")
     site.stop("broker", signal.SIGTERM)
     site.stop("subscriber", signal.SIGKILL)
     site.start_broker()
-    end = clock() + QUIET_S
-    site.wait("the end of the observation", lambda: clock() > end)
-    site.await_turn()
+    restarted = clock()
+    site.wait("the end of a lease", lambda: clock() > restarted + LEASE_S)
+
+    first = str(site.job_host)
+    announce(f"{first}, which has kept the job, is killed. Expect the job on the other host when the lease has ended.")
+    site.stop(first, signal.SIGKILL)
+    site.wait("the job on the other host", lambda: site.job_host not in (None, first))
+    site.wait("the end of the observation", lambda: clock() > restarted + QUIET_S)
     announce("That is all. doc/how-it-works.md explains the beacons, and `./demo service` shows a failover.")
 
 

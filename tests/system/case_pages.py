@@ -200,7 +200,8 @@ def from_consensual(world: World) -> None:
 
 @case(seconds=65)
 def demo_beacons(world: World) -> None:
-    """What ./demo shows: beacons, turns, and exactly the true changes, with none at the broker's restart."""
+    """What ./demo shows: beacons, turns, and exactly the true changes, with none at the broker's restart.
+    The job moves once, when its host is killed."""
     require_ctl()
     del world
     done = subprocess.run(["timeout", str(deadline(70)), sys.executable, ROOT / "examples/demo_beacons.py"], text=True,
@@ -208,6 +209,9 @@ def demo_beacons(world: World) -> None:
     changes = re.findall(r" topic +(\w+ \w+)", done.stdout)
     check(done.returncode == 0 and changes[3:] == ["join delta", "leave gamma", "leave beta", "join beta"],
           done.stdout + done.stderr)
+    before, _, after = done.stdout.partition("which has kept the job, is killed")
+    jobs = [re.findall(r" s  job +(\w+) on", part) for part in (before, after)]
+    check(jobs == [["started"], ["stopped", "started"]], done.stdout)
     for line in (r"beacon +from (\w+), \d+ bytes, history: \1 \w+ \w+", "turn +alpha", "program +leave: gamma"):
         check(re.search(line, done.stdout), f"no line matches {line}:\n{done.stdout}")
 
