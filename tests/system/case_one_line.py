@@ -43,13 +43,31 @@ def line_of_the_manual(world: World) -> None:
         script = b"#!/bin/sh\necho polling $ACTOR_EPOCH\nexec sleep 1000\n"
         subprocess.run(["install", "/dev/stdin", host.dir / "poller"], input=script, check=True)
         nodes.append(host.start("exec " + manual.block("election-line")))
-    (leader,) = world.wait("the command", 5, lambda: [node for node in nodes if node.said(r"polling \d")])
+    (leader,) = world.wait("the command", 12, lambda: [node for node in nodes if node.said(r"polling \d")])
     nodes.remove(leader)
     wait_until(now() + 5)
     check(not nodes[0].said("polling"), "the command runs twice")
     leader.terminate(signal.SIGINT)
     world.await_word(nodes[0], "polling")
     check(leader.wait(2) == 0, leader.log)
+
+
+@case(seconds=30, timing=DEFAULTS)
+def line_with_voters_of_the_manual(world: World) -> None:
+    """The line with voters runs the command only when a majority is there."""
+    world.start_broker()
+
+    def start(name):
+        host = TypedHost(world, name, broker_places(world.broker.port))
+        script = b"#!/bin/sh\necho polling\nexec sleep 1000\n"
+        subprocess.run(["install", "/dev/stdin", host.dir / "poller"], input=script, check=True)
+        return host.start("exec " + manual.block("election-voters").replace("-n one", f"-n {name}"))
+
+    nodes = [start("one")]
+    wait_until(now() + 15)
+    check(not nodes[0].said("^polling"), "a minority runs the command")
+    nodes.append(start("two"))
+    world.wait("the command", 10, lambda: any(node.said("^polling") for node in nodes))
 
 
 @case(seconds=2)
