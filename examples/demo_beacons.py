@@ -210,7 +210,7 @@ def run(site: Site) -> None:
     site.expect("join", frozen)
     site.absent.remove(frozen)
 
-    announce("The broker restarts. Expect no event on the topic and none in the program. The job runs on.")
+    announce("The broker restarts. Expect no event on the topic, and none in the program. The job runs on.")
     site.stop("broker", signal.SIGTERM)
     site.stop("subscriber", signal.SIGKILL)
     site.start_broker()
