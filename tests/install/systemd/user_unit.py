@@ -1,11 +1,17 @@
 # SPDX-License-Identifier: MIT
 """The steps of the part `line`: the one line of doc/election.md as a unit of an ordinary user."""
 
+import json
+import re
 import shlex
+import shutil
+import subprocess
+import time
 
 import manual
 from clock import check
 from guest import wait
+from processes import ROOT
 from tutorial import LISTENER
 
 # It needs 3 s to stop, and notes a second SIGTERM. The guests share the lock, which shows any overlap.
@@ -82,4 +88,47 @@ def reboot(pair):
     check("steady leader" in log and "systemctl" not in log, log)
 
 
-STEPS = (start, stop, crash, reboot)
+def deploy(pair, script):
+    for guest in pair.guests:
+        guest.write("/home/ann/poller", script)
+        guest.run("chmod +x /home/ann/poller")
+    pair.everywhere(as_user("systemctl --user daemon-reload; systemctl --user restart poller"))
+
+
+def phone(pair):
+    """with the options for a phone, a bad deployment and its repair give a real ntfy two messages"""
+    folder = ROOT / "build/brokers/ntfy"
+    install = [ROOT / "tests/interop/brokers/install", "ntfy", folder]
+    done = subprocess.run(install, capture_output=True, text=True, check=False)
+    if done.returncode == 77:
+        print(f"skip the next step: {done.stdout.strip()}")
+        return
+    shutil.copy(folder / "root/bin/ntfy", pair.witness.shared)
+    pair.witness.write("/root/ntfy.yml", "visitor-request-limit-exempt-hosts: 127.0.0.1")  # for the polling
+    pair.witness.run("systemd-run /shared/ntfy serve -c /root/ntfy.yml --listen-http :8080")
+    poll = "curl -fsS http://127.0.0.1:8080/SECRET/json?poll=1"
+    wait("ntfy", 30, lambda: pair.witness.succeeds(poll))
+
+    def messages():
+        return [json.loads(line)["message"] for line in pair.witness.run(poll).splitlines()]
+
+    hook = re.search("--on '.*'", manual.block("election-phone"))[0]
+    hook = hook.replace("https://ntfy.sh", "http://broker.example:8080")
+    unit = manual.block("election-unit").replace(" -- ", f" {hook} -- ")
+    for guest in pair.guests:
+        path = "/home/ann/.config/systemd/user/poller.service"
+        guest.write(path, unit.replace("[Service]", "[Service]\nStateDirectory=poller"))
+    deploy(pair, POLLER)
+    time.sleep(90)  # a greeting would come by then
+    deploy(pair, "#!/bin/sh\nexit 7")
+    wait("the first message", 120, messages)
+    time.sleep(90)
+    deploy(pair, POLLER)
+    wait("the second message", 180, lambda: messages()[1:])
+    time.sleep(60)
+    texts = [re.sub(r"h\d@poller", "HOST", text) for text in messages()]
+    failing = "poller: the command keeps failing, last with exit status 7 on HOST."
+    check(texts == [failing, "poller: the command works again, on HOST."], texts)
+
+
+STEPS = (start, stop, crash, reboot, phone)
