@@ -181,7 +181,7 @@ static void print_setting(const struct option_def *setting)
 static const struct {
     const char *title, *names;
 } headings[] = {
-    {"Common options", "transport group name profile hold grace config check"},
+    {"Common options", "transport group name profile hold grace restart config check"},
     {"Membership and stations",
      "stations watch expected ask-after leave-after states summary stations-max forget "
      "away report-every tag address uuid"},
@@ -247,6 +247,7 @@ void command_line_print_usage(void)
           "  -n, --name NAME        default: the host name, or HOST@GROUP with a command\n"
           "      --profile NAME     minimal: little traffic; quiet: be a station\n"
           "      --grace S          the command's time from SIGTERM to SIGKILL\n"
+          "      --restart          stay when the command ends, and start it again\n"
           "      --stations         follow the group's stations\n"
           "      --watch auto       follow Tasmota, ESPHome and other devices\n"
           "      --on alert=URL     send a message when a member or station is missing\n"
@@ -258,7 +259,6 @@ void command_line_print_usage(void)
           "Examples:\n"
           "  actord -t mqtt://broker.example -g poller -- ./poller\n"
           "  actord -t mqtt://broker.example -g office --profile minimal --events\n"
-          "\n"
           "`actord --help` lists all options. See also actord(8) and actord.conf(5).\n",
           stdout);
 }
