@@ -53,7 +53,7 @@ def taken_name_is_logged(world: World) -> None:
     world.start_broker()
     agent = world.node(socket.gethostname().split(".")[0], "--lease", "3", groups=["reports"])
     world.await_event("tag", 30, node=agent)
-    program = start(world, "leader", manual.block("python-leader"))
+    program = start(world, "leader", manual.block("python-leader").replace("name=sys.argv[1], ", ""))
     world.wait("the cause", 30, lambda: program.said("another process already uses the node name .*unique name"))
 
 

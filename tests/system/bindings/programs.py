@@ -126,7 +126,7 @@ def start(world: World, host: str, source: str, key: str = "") -> Program:
     (directory / "program.py").write_text(source.replace(BROKER, world.url))
     (directory / "shop.key").touch(0o600)
     (directory / "shop.key").write_text(key)
-    return shell(world, directory, "exec python3 program.py\n")
+    return shell(world, directory, f"exec python3 program.py {host}\n")
 
 
 def end_group(node: Program) -> None:
