@@ -3,14 +3,16 @@
 
 #include "base/format/duration.h"
 #include "base/format/edit_distance.h"
+#include "base/format/url.h"
 #include "base/util/time_units.h"
 
+#include <ctype.h>
 #include <getopt.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { MANY = 1 << 20, SCREEN_COLUMNS = 80 };
+enum { MANY = 1 << 20, SCREEN_COLUMNS = 80, SHOWN_BYTES = 256 };
 
 static const char *const section_titles[] = {
     [HELP_EVERYDAY] = "Everyday commands",  [HELP_MEMBERSHIP] = "Membership and turns",
@@ -212,7 +214,8 @@ static const struct option_row options[] = {
     {"token-file", "FILE", "the bearer token for an agent at HOST:PORT", FIELD(token_file), NULL,
      NULL, 0},
     {"usage", NULL, "print the everyday commands", FIELD(wants_usage), NULL, NULL, 'h'},
-    {"help", NULL, "print all commands and options", FIELD(wants_help), NULL, NULL, 0},
+    {"help", NULL, "print all commands and options, or those of one command", FIELD(wants_help),
+     NULL, NULL, 0},
     {"version", NULL, "print the version", FIELD(wants_version), NULL, NULL, 'V'},
     {"reason", "TEXT", "shown in the status and the history", FIELD(reason), NULL,
      "stop, start, pause, resume", 0},
@@ -401,6 +404,20 @@ static void describe_bad_value(const struct option_row *option, char *error_text
     }
 }
 
+// `found` is the result of getopt_long(). The letters after an unknown one may be its value.
+static void describe_bad_option(int found, const char *word, char *error_text, size_t error_size)
+{
+    char shown[SHOWN_BYTES];
+    url_hide_secrets(shown, sizeof shown, word);
+    if (found == ':') {
+        snprintf(error_text, error_size, "%s needs a value", word);
+    } else if (optopt != 0 && optopt < FIRST) {
+        snprintf(error_text, error_size, "unknown option -%c", optopt);
+    } else {
+        snprintf(error_text, error_size, "unknown option %s", shown);
+    }
+}
+
 // Parses the options. Afterwards the ordinary arguments start at argv[optind]. `command` is NULL
 // when parsing the options before the command name.
 static bool parse_options(struct args *args, int argc, char **argv, const struct command *command,
@@ -420,8 +437,7 @@ static bool parse_options(struct args *args, int argc, char **argv, const struct
             option = find_option_by_word(word);
         }
         if (option == NULL) {
-            snprintf(error_text, error_size,
-                     found == ':' ? "%s needs a value" : "unknown option %s", word);
+            describe_bad_option(found, word, error_text, error_size);
             return false;
         }
         if (!belongs_to(option, command)) {
@@ -482,11 +498,14 @@ static bool parse_command(struct args *args, int argc, char **argv, char *error_
     args->name = name;
     args->command = find_command(name);
     if (args->command == NULL) {
+        char shown[SHOWN_BYTES];
+        url_hide_secrets(shown, sizeof shown, name);
         const char *nearest = nearest_command(name);
         if (nearest != NULL) {
-            snprintf(error_text, error_size, "unknown command %s; did you mean %s?", name, nearest);
+            snprintf(error_text, error_size, "unknown command %s; did you mean %s?", shown,
+                     nearest);
         } else {
-            snprintf(error_text, error_size, "unknown command %s (see actorctl -h)", name);
+            snprintf(error_text, error_size, "unknown command %s (see actorctl -h)", shown);
         }
         return false;
     }
@@ -520,7 +539,13 @@ bool commands_parse(struct args *args, int argc, char **argv, char *error_text, 
     if (!parse_options(args, argc, argv, NULL, error_text, error_size)) {
         return false;
     }
-    args->wants_help |= optind < argc && strcmp(argv[optind], "help") == 0;
+    if (optind < argc && strcmp(argv[optind], "help") == 0) {
+        args->wants_help = true;
+        optind++;
+    }
+    if (args->wants_help && optind < argc) {
+        args->command = find_command(argv[optind]);
+    }
     if (args->wants_help || args->wants_usage || args->wants_version) {
         return true;
     }
@@ -606,6 +631,41 @@ void commands_print_usage(FILE *out)
           out);
 }
 
+// Prints the options of one command, or those of all if `command` is NULL.
+static void print_options(FILE *out, const struct command *command)
+{
+    char left[80];
+    fputs("\nOptions:\n", out);
+    for (int i = 0; i < OPTIONS; i++) {
+        const struct option_row *option = &options[i];
+        if (!is_built(option) || (command != NULL && !belongs_to(option, command))) {
+            continue;
+        }
+        char letter[] = {'-', option->letter, ',', ' ', '\0'};
+        snprintf(left, sizeof left, "%s--%s %s", option->letter != 0 ? letter : "    ",
+                 option->name, option->argument != NULL ? option->argument : "");
+        fprintf(out, "  %-*s ", command != NULL ? 27 : 39, left);
+        if (command == NULL && option->commands != NULL) {
+            print_commands_of(out, option);
+        }
+        fprintf(out, "%s\n", option->help);
+    }
+}
+
+void commands_print_help_of(FILE *out, const struct command *command)
+{
+    if (command == NULL || command->handler == NULL) {
+        commands_print_help(out);
+        return;
+    }
+
+    fprintf(out, "usage: actorctl [OPTION]... %s%s%s\n\n%c%s.\n", command->name,
+            command->arguments[0] != '\0' ? " " : "", command->arguments,
+            toupper((unsigned char)command->help[0]), command->help + 1);
+    print_options(out, command);
+    fputs("\n`actorctl --help` describes all commands. See also actorctl(1).\n", out);
+}
+
 void commands_print_help(FILE *out)
 {
     char left[80];
@@ -620,21 +680,7 @@ void commands_print_help(FILE *out)
         snprintf(left, sizeof left, "%s %s", commands[i].name, commands[i].arguments);
         fprintf(out, "  %-39s %s\n", left, commands[i].help);
     }
-    fputs("\nOptions:\n", out);
-    for (int i = 0; i < OPTIONS; i++) {
-        const struct option_row *option = &options[i];
-        if (!is_built(option)) {
-            continue;
-        }
-        char letter[] = {'-', option->letter, ',', ' ', '\0'};
-        snprintf(left, sizeof left, "%s--%s %s", option->letter != 0 ? letter : "    ",
-                 option->name, option->argument != NULL ? option->argument : "");
-        fprintf(out, "  %-39s ", left);
-        if (option->commands != NULL) {
-            print_commands_of(out, option);
-        }
-        fprintf(out, "%s\n", option->help);
-    }
+    print_options(out, NULL);
 }
 
 static void print_if(FILE *out, const char *before, const char *name, const char *partial)

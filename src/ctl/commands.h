@@ -39,6 +39,9 @@ bool commands_parse(struct args *args, int argc, char **argv, char *error_text, 
 void commands_print_help(FILE *out);
 void commands_print_usage(FILE *out);
 
+// Prints the help of one command, or the whole help for NULL and for a command that is not built.
+void commands_print_help_of(FILE *out, const struct command *command);
+
 // Prints the completions of the last word, one per line. words[0] is the program name.
 void commands_complete(FILE *out, int count, char *const *words);
 

@@ -29,7 +29,7 @@ int main(int argc, char **argv)
         return fail_early(&args, STATUS_USAGE, error_text);
     }
     if (args.wants_help) {
-        commands_print_help(stdout);
+        commands_print_help_of(stdout, args.command);
         return STATUS_OK;
     }
     if (args.wants_usage) {

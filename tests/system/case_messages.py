@@ -7,6 +7,7 @@ import subprocess
 
 from cases import case
 from clock import check
+from ctl import ACTORCTL, require_ctl
 from processes import ACTORD
 from world import World
 
@@ -15,6 +16,11 @@ def line(world: World) -> list[str]:
     """The options of a check that ignores this host's own file."""
     (world.dir / "empty.conf").touch()
     return ["-c", str(world.dir / "empty.conf"), "-t", "mqtt://127.0.0.1:1", "-g", "g", "--check"]
+
+
+def actorctl(*arguments: str) -> subprocess.CompletedProcess:
+    require_ctl()
+    return subprocess.run([ACTORCTL, *arguments], stdin=subprocess.DEVNULL, text=True, capture_output=True, check=False)
 
 
 @case(seconds=1)
@@ -95,7 +101,7 @@ def refused_word_is_echoed_without_its_password(world: World) -> None:
         "me:SECRET@broker.example": "...@broker.example",
         "--transport:mqtt://me:SECRET@broker.example": "--transport:mqtt://...@broker.example",
     }.items():
-        for done in (world.run(word),):
+        for done in (world.run(word), actorctl(word, "status")):
             check(done.returncode == 2 and shown in done.stderr and "SECRET" not in done.stderr, done)
             check(len(done.stderr.splitlines()) == 1, done)
 
@@ -106,3 +112,17 @@ def short_help_is_true_for_both_forms(world: World) -> None:
     text = world.run("-h").stdout
     for words in ("HOST@GROUP with a command", "without a command: /etc/actord/actord.conf", "--password-file"):
         check(words in text, text)
+
+
+@case(seconds=1)
+def help_of_one_command(world: World) -> None:
+    """It has that command's arguments and options, and the common options. Any other word gets the whole help."""
+    del world
+    text = actorctl("help", "mute").stdout
+    check(text.startswith("usage: actorctl [OPTION]... mute [NAME|KEY=VALUE]..."), text)
+    check("--for S" in text and "--socket" in text and "--csv" not in text and "handover" not in text, text)
+    for arguments in (("help", "mute"), ("mute", "--help"), ("--help", "mute")):
+        done = actorctl(*arguments)
+        check(done.returncode == 0 and done.stdout == text, done)
+    done = actorctl("help", "nonsense")
+    check(done.returncode == 0 and done.stdout == actorctl("--help").stdout and "handover" in done.stdout, done)
