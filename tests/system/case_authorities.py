@@ -22,9 +22,9 @@ UNKNOWN = "unable to get local issuer certificate"
 class SecureServer(Server):
     """Resumes no session, so the client verifies the certificate for each request."""
 
-    def __init__(self, world: World, authority: Authority) -> None:
+    def __init__(self, world: World, authority: Authority, *names: str) -> None:
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        self.context.load_cert_chain(*authority.certify(f"server-of-{authority.name}"))
+        self.context.load_cert_chain(*authority.certify(f"server-of-{authority.name}", *names))
         self.context.num_tickets = 0
         self.handshakes = 0
         super().__init__(world.changed)

@@ -26,11 +26,11 @@ class Authority:
     def openssl(*words: str) -> None:
         subprocess.run(["openssl", *words], check=True, capture_output=True, timeout=deadline(20))
 
-    def certify(self, name: str) -> tuple[pathlib.Path, pathlib.Path]:
-        """Certificate and key of somebody at 127.0.0.1."""
+    def certify(self, name: str, names: str = "subjectAltName = IP:127.0.0.1") -> tuple[pathlib.Path, pathlib.Path]:
+        """Certificate and key of somebody with these names."""
         certificate, key = self.directory / f"{name}.crt", self.directory / f"{name}.key"
         request, extension = self.directory / f"{name}.csr", self.directory / f"{name}.ext"
-        extension.write_text("subjectAltName = IP:127.0.0.1\n")
+        extension.write_text(f"{names}\n")
         self.openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                      "-subj", f"/CN={name}", "-keyout", str(key), "-out", str(request))
         self.openssl("x509", "-req", "-in", str(request), "-CA", str(self.certificate), "-CAkey",
