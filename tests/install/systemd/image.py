@@ -125,6 +125,17 @@ def extended_system(keep: pathlib.Path, package: pathlib.Path, name: str, packag
     return root
 
 
+def static_system(keep: pathlib.Path, shared: pathlib.Path) -> pathlib.Path:
+    """A system without actord's libraries, whose nsswitch.conf names a module. `shared` gets archive and units."""
+    release = os.environ.get("RELEASE") or keep / "static-release"
+    if "RELEASE" not in os.environ:
+        shell('rm -rf "$1"; ./release --output "$1" static-amd64', release)
+    shell('cp -r "$1"/actord-*-linux-amd64.tar.gz systemd "$2"', release, shared)
+    root = minimal_system(keep / "static")
+    satisfy(root, "systemd, systemd-sysv, dbus, libnss-systemd, procps")
+    return root
+
+
 def library_packages(package: pathlib.Path) -> list[pathlib.Path]:
     """The library and its development files, from the same build as the agent's package."""
     suffix = package.name.removeprefix("actord")

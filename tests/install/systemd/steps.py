@@ -10,6 +10,7 @@
   notification  delivers an incident by webhook and mail, after an outage of the servers and a power cut
   beacons   types the beacons of README.md, and doc/beacons.md
   line      runs the one line of doc/election.md as a user's unit, through a stop, a crash and a reboot
+  static    types the installation of the static files and their unit; without RELEASE, it builds the last commit
   fleet     types doc/fleet.md and doc/production.md: two agents, three kinds of station, a subscriber and the alerts
   members   starts, stops and kills an agent, a C program and an asyncactor node, and reads the event topic; this
             needs a build, and the environments of `./check interop`
@@ -23,7 +24,7 @@ environment:
   KEEP      a directory that keeps the guests' system and the builds, which makes the next run faster.
             Runs of different parts may share it, also at the same time.
   ROUNDS    how often `members` stops and kills each member (10)
-  RELEASE   a folder that ./release has filled, whose package is used instead of a new one
+  RELEASE   a folder that ./release has filled, whose package and static files are used instead of new ones
   SUITE     the guests' Debian release, such as trixie, if the package in RELEASE is not for the host's"""
 
 import argparse
@@ -46,6 +47,7 @@ import operating
 import readme
 import notification
 import services
+import static_agent
 import tutorial
 import upgrading
 import user_unit
@@ -483,6 +485,7 @@ PARTS = {
     "notification": notification.STEPS,
     "beacons": beacons.STEPS,
     "line": user_unit.STEPS,
+    "static": static_agent.STEPS,
     "fleet": fleet.STEPS,
     "members": members.STEPS,
     "readme": (quick_start, from_source, configure_and_make, own_packages),
@@ -510,6 +513,8 @@ def prepare(keep: pathlib.Path, part: str, directory: pathlib.Path) -> tuple[pat
         system = image.extended_system(keep, packages["new"], part, dependencies)
         for library in image.library_packages(packages["new"]):
             shutil.copy(library, directory / "shared")
+    elif part == "static":
+        packages, system = {}, image.static_system(keep, directory / "shared")
     elif part == "database":
         packages = {"new": image.current_package(keep)}
         system = image.extended_system(keep, packages["new"], part, database.PACKAGES)
@@ -543,7 +548,7 @@ def run_part(keep: pathlib.Path, part: str) -> bool:
     with contextlib.ExitStack() as stack:
         try:
             site = boot_site(stack, keep, part)
-            is_pair = part not in ("package", "members", "readme", "core")
+            is_pair = part not in ("package", "members", "readme", "core", "static")
             subject = services.Pair(site.guests, site.lan, site.packages["new"]) if is_pair else site
             for step in PARTS[part]:
                 name, start = step.__doc__, now()
