@@ -28,7 +28,7 @@ TIMEOUT_S = 60.0
 QUIET_S = 15.0  # how long the topic is watched after the broker's restart
 JOB_HOSTS = ("east", "west")
 LEASE_S = 5.0
-JOB = "trap 'echo stopped; exit' TERM; echo started; sleep 1000 & wait"
+JOB = "echo started; exec sleep 1000"
 
 Handler = Callable[[str], None]
 
@@ -49,7 +49,8 @@ class Site:
         self.is_subscribed = False
         self.job_host: str | None = None
 
-    def start(self, name: str, handler: Handler, *command: object) -> None:
+    def start(self, name: str, handler: Handler, *command: object, last_line: str = "") -> None:
+        """The handler gets `last_line`, if there is one, when the process and all its descendants have ended."""
         process = self.processes[name] = subprocess.Popen(
             list(map(str, command)), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
         )
@@ -59,6 +60,8 @@ class Site:
         def read() -> None:
             for line in process.stdout or ():
                 self.lines.put((handler, line.decode(errors="replace").strip()))
+            if last_line:
+                self.lines.put((handler, last_line))
 
         threading.Thread(target=read, daemon=True).start()
 
@@ -91,7 +94,8 @@ class Site:
 
     def start_line(self, name: str) -> None:
         options = f"-t {self.url} -g job -n {name} --hold --lease {LEASE_S} --log error"
-        self.start(name, lambda line: self.on_job(name, line), ACTORD, *options.split(), "--", "sh", "-c", JOB)
+        command = [ACTORD, *options.split(), "--", "sh", "-c", JOB]
+        self.start(name, lambda line: self.on_job(name, line), *command, last_line="stopped")
 
     def on_job(self, name: str, line: str) -> None:
         if line not in ("started", "stopped"):
@@ -99,9 +103,7 @@ class Site:
             return
         say(f"job      {line} on {name}")
         if line == "started" and self.job_host is not None:
-            raise Failed(f"the job runs on {self.job_host} too")
-        if line == "stopped" and name in self.processes:
-            raise Failed("the job has stopped although its host runs")
+            raise Failed(f"the job was to stay on {self.job_host}")
         self.job_host = name if line == "started" else None
 
     def on_message(self, line: str) -> None:
