@@ -9,12 +9,14 @@ import api
 from bridge import reasons, start_site
 from case_udp import start_lan
 from cases import case
-from clock import check, now
+from clock import check, now, wait_until
 from ctl import ask, ctl, start_agent
+from one_line import Job
 from operated_group import Group
 from previous import previous_actord
 from processes import Broker, Node, free_port
-from world import STEADY, World
+from proxy import Proxy
+from world import DEFAULTS, STEADY, World
 
 
 def await_agreement(world: World, nodes: list[Node], leader: Node) -> None:
@@ -154,7 +156,47 @@ def mixed_silence_on_mqtt(world: World) -> None:
     play_silence(world, 3 * world.timing.cycle + 7.5 + 10 * world.timing.gap, "--nodes", "2", site=site)
 
 
+def mixed_switch_to_hold(world: World) -> None:
+    """Two lines are upgraded, switched to `hold` and switched back, one at a time. In each state, the leader's
+    connection is reset, and the leader crashes, on either host. The command never runs twice."""
+    job, old = Job(world), {"program": previous_actord()}
+    cables = {name: Proxy(world.broker.port) for name in "ab"}
+    settings = dict.fromkeys("ab", ((), old))
+    lines = {}
+
+    def start(name: str) -> None:
+        options, how = settings[name]
+        lines[name] = job.start("--name", name, *options, url=cables[name].url, stop=100, **how)
+
+    def await_pair() -> str:
+        wait_until(now() + 25)
+        job.check_alone()
+        running = [name for name, line in lines.items() if line.is_running()]
+        check(len(running) == 1, f"the command runs on {running}")
+        return running[0]
+
+    for name, cable in cables.items():
+        world.stack.callback(cable.close)
+        start(name)
+    for setting in ((), {}), (("--hold",), {}), ((), {}), (("--hold",), {}), ((), old):
+        for name in "ab":
+            await_pair()
+            lines[name].terminate()
+            lines[name].expect(0, 15)
+            settings[name] = setting
+            start(name)
+            for _ in "ab":
+                for pair in list(cables[await_pair()].pairs):
+                    pair.close()
+                leader = await_pair()
+                lines[leader].kill()
+                job.await_start(15, now())
+                start(leader)
+    await_pair()
+
+
 if os.environ.get("MIXED") == "yes":
+    case(seconds=1500, timing=DEFAULTS, slack=0.02)(mixed_switch_to_hold)
     for function in (mixed_silence_on_udp, mixed_silence_on_mqtt):
         case(seconds=200, timing=STEADY)(function)
     for function in (mixed_mqtt, mixed_bridge, mixed_unicast, mixed_strict, mixed_orders):
