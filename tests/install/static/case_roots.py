@@ -185,6 +185,17 @@ def modules_of_host_stay_unloaded(world: World) -> None:
 
 
 @case(seconds=1)
+def readme_installs_the_archive(world: World) -> None:
+    """The README names the part of ./release that has built this archive, and unpacks two programs that run."""
+    build, unpack = manual.block("readme-static").replace("amd64", archive.ARCHITECTURE).splitlines()
+    check(build == f"sudo ./release static-{archive.ARCHITECTURE}", build)
+    (world.dir / "build/release").mkdir(parents=True)
+    shutil.copy(archive.find(), world.dir / "build/release")
+    script = unpack.removeprefix("sudo ").replace("/usr/local/bin", ".") + "; ./actord --version; ./actorctl --version"
+    subprocess.run(["sh", "-ec", script], cwd=world.dir, check=True, capture_output=True)
+
+
+@case(seconds=1)
 def archive_has_programs_and_licences(world: World) -> None:
     """The archive has three files of root at its top level, and names each library with its version and licence."""
     with tarfile.open(archive.find()) as files:

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: MIT
-"""The page of a fleet. Copy BUILD/pictures/fleet-1100-light.png to doc/pictures/fleet.png to update the manual."""
+"""The page of a fleet. Copy BUILD/pictures/fleet.png to doc/pictures to update the manual."""
 
 import datetime
 import re
 
+import manual
 from api import ask
 from browser import Browser
 from cases import case
@@ -83,6 +84,25 @@ def page_fleet(world: World) -> None:
     check(not browser.run(IS_IN_SIGHT, "#headline"), "the old count still heads the page")
     browser.picture("fleet-outdated")
     check(not browser.messages(), "the console is not empty")
+
+
+@case(seconds=10, timing=STEADY, partitioned=True)
+def page_of_readme(world: World) -> None:
+    """The README's picture has the numbers of its alert."""
+    browser, port = Browser(world), free_port()
+    pumps = {**PUMPS, "pump199": PUMPS["pump198"], "pump200": PUMPS["pump198"]}
+    world.start_broker()
+    store_fleet(world.dir / "agent1", "field", pumps, [outage for outage in OUTAGES if outage[3] == "expired"])
+    stored_agent(world, "agent1", "--stations", "--listen", f"127.0.0.1:{port}", groups=("field",))
+    world.node("agent2", groups=("field",))
+    browser.driver.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
+    browser.open(port)
+    headline = re.search(r"\d+ of \d+", manual.block("readme-message"))[0] + " missing"
+    world.wait(headline, 15, lambda: browser.text("headline") == headline)
+    world.wait("the verdict", 20, lambda: browser.text("state") == "OK" and "standby" in browser.text("summary"))
+    world.wait("the largest outage", 10, lambda: "all 25 with" in browser.text("night"))
+    browser.resize(1100, 660, "light")
+    browser.picture("fleet")
 
 
 @case(seconds=20, timing=STEADY, partitioned=True)
