@@ -10,18 +10,25 @@ static bool is_self(const struct actor *actor, const char *name)
     return strcmp(name, actor->link->config.name) == 0;
 }
 
+const char *leader_watch_current(const struct actor *actor)
+{
+    // No event reports that another node's lease has ended.
+    bool has_ended = actor->election_ops == NULL && !is_self(actor, actor->steady_leader) &&
+                     clock_boottime_ns() >= engine_followed_until_ns(actor->engine);
+    return has_ended ? "" : actor->steady_leader;
+}
+
 void leader_watch_run(struct actor *actor)
 {
     struct leader_watch *watch = &actor->leader_watch;
-    char name[sizeof watch->name] = "";
-    actor_steady_leader(actor, name, sizeof name);
+    const char *name = leader_watch_current(actor);
     if (watch->on_change == NULL || strcmp(name, watch->name) == 0) {
         return;
     }
 
-    memcpy(watch->name, name, sizeof name);
+    memcpy(watch->name, name, strlen(name) + 1);
     bool was_busy = link_begin_callback(actor->link);
-    watch->on_change(watch->context, name, is_self(actor, name));
+    watch->on_change(watch->context, watch->name, is_self(actor, watch->name));
     link_end_callback(actor->link, was_busy);
 }
 
@@ -33,8 +40,7 @@ int64_t leader_watch_deadline_ns(const struct actor *actor)
         return NEVER;
     }
 
-    char name[sizeof watch->name] = "";
-    actor_steady_leader(actor, name, sizeof name);
+    const char *name = leader_watch_current(actor);
     if (strcmp(name, watch->name) != 0) {
         // The call is due since the last step. The link's timer would take an older time for a
         // pause of the process, and wait.

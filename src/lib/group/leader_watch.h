@@ -13,6 +13,10 @@ struct leader_watch {
     char name[NAME_MAX_BYTES + 1]; // as last reported
 };
 
+// Returns the steady leader's name, or "" if none is known or its lease has ended. The caller holds
+// the link's lock, and the result is valid until the engine's next step.
+const char *leader_watch_current(const struct actor *actor);
+
 // Calls `on_change` if the leader differs from the one that was last reported. Call it from an
 // event's callback, or when the deadline has passed.
 void leader_watch_run(struct actor *actor);
