@@ -95,7 +95,6 @@ struct actor {
     // Four times the delay with which the server acknowledged the last handshake. Used as the
     // interval between handshake retries if the connection is slow (rule K3).
     int64_t pace_ns;
-    bool is_handshake_unacked;
     struct ratelimit unanswered_log; // limits the warnings about unanswered challenges
     char group[NAME_MAX_BYTES + 1];
     char views[CHANNEL_MAX]; // the name of the channel for member lists; "": none
@@ -113,6 +112,7 @@ struct actor {
     bool silent;      // this node has stopped sending, because another node has its name
     bool is_stand_in; // this is the membership with which a station has stepped in
     bool emits_raw;   // the application wants raw events
+    bool is_handshake_unacked;
     // True once the warning about missing acknowledgements (rule J3) has been logged. Reset
     // when this node becomes the leader.
     bool is_unacked;
