@@ -118,7 +118,6 @@ struct actor_transport_config {
     bool is_encrypted;           // the host authenticates every packet, and drops copies
     const char *state_directory; // for files that outlive the process; NULL: none
     bool is_minimal;             // send nothing that only repeats earlier information
-    bool holds;                  // this node may still lead after its connection has ended
 };
 
 // The packet encoding. Python nodes use CBOR on MQTT and MessagePack on Serf.

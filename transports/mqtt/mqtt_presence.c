@@ -99,9 +99,14 @@ void mqtt_presence_withdraw(struct mqtt_presence *p)
     p->is_up = false; // prevents further announcements, even in response to a query
 }
 
+bool mqtt_presence_holds(const struct mqtt_presence *p)
+{
+    return host_option(p->config, "hold") != NULL;
+}
+
 void mqtt_presence_send_will(struct mqtt_presence *p)
 {
-    if (!p->config->holds) {
+    if (!mqtt_presence_holds(p)) {
         mqtt_presence_withdraw(p);
     } else if (p->is_up && p->about != NULL) {
         p->send(p->context, p->topic, TRANSPORT_CLOSED, strlen(TRANSPORT_CLOSED), false, 0);

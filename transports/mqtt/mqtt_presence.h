@@ -40,6 +40,8 @@ void mqtt_presence_up(struct mqtt_presence *presence, bool has_retain);
 void mqtt_presence_down(struct mqtt_presence *presence);
 // Clears this node's presence message on the broker, if the link is up.
 void mqtt_presence_withdraw(struct mqtt_presence *presence);
+// Whether the host has passed the option `hold`, so that a lease may outlast the connection.
+bool mqtt_presence_holds(const struct mqtt_presence *presence);
 // Publishes what this node's will would, if the link is up. The node may still have a lease.
 void mqtt_presence_send_will(struct mqtt_presence *presence);
 

@@ -14,6 +14,7 @@ void transport_slot_init(struct transport_slot *slot, const struct actor_link_co
 {
     *slot = (struct transport_slot){.settings = &config->transports[index],
                                     .ops = link_config_transport(config, index),
+                                    .holds = actor_link_config_hold(config),
                                     .reason = "not connected yet"};
     const struct actor_transport_info *info = actor_transport_describe(slot->settings->url.scheme);
     if (info != NULL && info->ops == slot->ops) {
@@ -92,7 +93,9 @@ int transport_slot_open(struct transport_slot *slot, const struct actor_transpor
                  url->scheme);
         return ACTOR_EINVAL;
     }
-    for (size_t i = 0, count = 0; i < url->option_count; i++) {
+
+    size_t count = 0;
+    for (size_t i = 0; i < url->option_count; i++) {
         const struct url_option *option = &url->options[i];
         if (link_config_has_option(slot->ops, option->key)) {
             slot->options[count++] = (struct actor_transport_option){option->key, option->value};
@@ -100,6 +103,12 @@ int transport_slot_open(struct transport_slot *slot, const struct actor_transpor
             return reject_option(slot->ops, option->key, error_text, error_size);
         }
     }
+    // The configuration cannot grow, so a broker's transport gets this setting as an option. That
+    // also passes a program's wrapper.
+    if (slot->holds && slot->ops->lingers && !link_config_has_option(slot->ops, URL_HOLD)) {
+        slot->options[count] = (struct actor_transport_option){URL_HOLD, "yes"};
+    }
+
     int opened = transport_open(slot->ops, &slot->transport, &config, error_text, error_size);
     if (opened != 0) {
         slot->transport = NULL;

@@ -13,7 +13,8 @@ struct transport_slot {
     const struct actor_transport_info *info; // NULL: a program's own transport
     struct actor_transport *transport;
     LIST_ENTRY(transport_slot) entry; // in the link's `clients`, if this is a client's connection
-    struct actor_transport_option options[URL_OPTIONS_MAX + 1]; // from the URL
+    struct actor_transport_option options[URL_OPTIONS_MAX + 2]; // from the URL, and `hold`
+    bool holds;                                                 // the link has that setting
     bool is_up;
     bool has_reported;              // the transport has reported its state at least once
     char reason[ERROR_MESSAGE_MAX]; // why the transport is down

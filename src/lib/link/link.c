@@ -587,7 +587,6 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
                                                   .keepalive_ns = config->keepalive_ns,
                                                   .is_encrypted = link->seal != NULL,
                                                   .is_minimal = config->is_minimal,
-                                                  .holds = actor_link_config_hold(config),
                                                   .state_directory =
                                                       directory[0] != '\0' ? directory : NULL};
     for (unsigned i = 0; i < config->transport_count; i++) {
