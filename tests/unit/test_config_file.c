@@ -179,7 +179,7 @@ static const struct {
     {"group g { trasnport = a }\n", "x.conf:1: unknown setting trasnport; did you mean transport?"},
     {"colour = red\n", "x.conf:1: no such option 'colour'"},
     {"name = a\n", "x.conf:1: unknown setting name; did you mean node?"},
-    {"help = true\n", "x.conf:1: no such option 'help'"},
+    {"help = true\n", "x.conf:1: unknown setting help; did you mean hold?"},
     {"config = /x\n", "x.conf:1: no such option 'config'"},
     {"cycle = 5\ncycle = 6\n", "x.conf:2: cycle is set twice: first at x.conf:1: cycle"},
     {"gap = 1\ngap = 2\n", "x.conf:2: gap is set twice: first at x.conf:1: gap"},

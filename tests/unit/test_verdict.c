@@ -487,7 +487,7 @@ TEST(causes_count_after_a_delay, .loops = sizeof series / sizeof *series)
     int begins = 0, ends = 0;
     for (int i = 0; series[_i].input[i] != '\0'; i++) {
         char input = series[_i].input[i];
-        const struct verdict_timing timing = {(i + 1) * NS_PER_S, 3 * NS_PER_S, 6 * NS_PER_S};
+        const struct verdict_timing timing = {(i + 1) * NS_PER_S, 3 * NS_PER_S, 6 * NS_PER_S, 0};
         struct causes causes = {0};
         enum level before = verdict_level(&verdict);
         levels[i] = ' ';
@@ -516,6 +516,24 @@ TEST(causes_count_after_a_delay, .loops = sizeof series / sizeof *series)
     ck_assert(begins == series[_i].begins && ends == series[_i].ends);
 }
 
+TEST(a_lease_delays_only_a_missing_leader_or_service)
+{
+    struct verdict verdict = {.is_known = true};
+    struct causes causes = {0};
+    causes_add(&causes, CAUSE_DISCONNECTED, "text");
+    causes_add(&causes, CAUSE_NO_LEADER, "text");
+    causes_add(&causes, CAUSE_SERVICE_DOWN, "text");
+    for (int lasted_s = 0; lasted_s <= 16; lasted_s++) {
+        const struct verdict_timing timing = {.now_ns = (lasted_s + 1) * NS_PER_S,
+                                              .delay_ns = 6 * NS_PER_S,
+                                              .lease_ns = 10 * NS_PER_S};
+        const struct verdict_changes changes = verdict_update(&verdict, &causes, &timing);
+        ck_assert_int_eq(changes.begins[CAUSE_DISCONNECTED], lasted_s == 6);
+        ck_assert_int_eq(changes.begins[CAUSE_NO_LEADER], lasted_s == 16);
+        ck_assert_int_eq(changes.begins[CAUSE_SERVICE_DOWN], lasted_s == 16);
+    }
+}
+
 TEST(a_transition_shows_its_time_but_is_published_once)
 {
     struct verdict verdict = {0};
@@ -523,7 +541,7 @@ TEST(a_transition_shows_its_time_but_is_published_once)
     int publications = 0;
     causes_add(&causes, CAUSE_SERVICE_DOWN, "text");
     for (int second = 1; second <= 21; second++) {
-        const struct verdict_timing timing = {second * NS_PER_S, 3 * NS_PER_S, 6 * NS_PER_S};
+        const struct verdict_timing timing = {second * NS_PER_S, 3 * NS_PER_S, 6 * NS_PER_S, 0};
         publications += verdict_update(&verdict, &causes, &timing).is_any;
     }
     ck_assert_str_eq(verdict_sentence(&verdict, CAUSE_SERVICE_DOWN), "text (20 s so far)");
