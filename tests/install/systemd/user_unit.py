@@ -14,11 +14,11 @@ from guest import wait
 from processes import ROOT
 from tutorial import LISTENER
 
-# It needs 3 s to stop, and notes a second SIGTERM. The guests share the lock, which shows any overlap.
+# It needs 2 s to stop, and notes a second SIGTERM. The guests share the lock, which shows any overlap.
 POLLER = """#!/bin/sh
 exec 9>>/shared/lock
 flock --nonblock 9 || echo twice >>/shared/log
-trap 'trap "echo again >>/shared/log" TERM; sleep 3; echo done >>/shared/log; exit' TERM
+trap 'trap "echo again >>/shared/log" TERM; sleep 2; echo done >>/shared/log; exit' TERM
 uname -n >>/shared/log
 while :; do sleep 1000 & wait; done"""
 
