@@ -9,7 +9,7 @@
   database  runs PostgreSQL on a Filesystem resource through a hand-over, reloads, an upgrade and a reboot
   notification  delivers an incident by webhook and mail, after an outage of the servers and a power cut
   beacons   types the beacons of README.md, and doc/beacons.md
-  line      runs the one line of doc/election.md as a user's unit, through a stop, a crash, a reboot and a bad deployment
+  line      runs the line of doc/election.md as a user's unit, through a stop, a crash, a reboot and a bad deployment
   static    types the installation of the static files and their unit; without RELEASE, it builds the last commit
   fleet     types doc/fleet.md and doc/production.md: two agents, three kinds of station, a subscriber and the alerts
   members   starts, stops and kills an agent, a C program and an asyncactor node, and reads the event topic; this
