@@ -104,6 +104,20 @@ TEST(a_lost_connection_leaves_half_a_gap)
     ck_assert_int_eq(role.until_ns, ns(750));
 }
 
+TEST(a_stopping_command_keeps_its_time_in_an_outage_under_hold)
+{
+    tell_state("{\"group\": \"g\"}");
+    tell("{\"event\": \"steady\", \"group\": \"g\", \"until\": 9.8, \"notice\": 3}");
+    tell("{\"event\": \"unsteady\", \"group\": \"g\", \"reason\": \"handover\"}");
+    tell("{\"event\": \"stopping\", \"group\": \"g\", \"until\": 9.8}");
+    tell("{\"event\": \"link-down\", \"group\": \"g\"}");
+    ck_assert_int_eq(role.until_ns, ns(9800));
+
+    tell("{\"event\": \"stopping\", \"group\": \"g\", \"until\": 0}"); // as on Serf
+    tell("{\"event\": \"link-down\", \"group\": \"g\"}");
+    ck_assert_int_eq(role.until_ns, ns(750));
+}
+
 TEST(a_strict_role_outlasts_the_link_and_has_smaller_margins)
 {
     tell_state("{\"group\": \"g\", \"strict\": {\"term\": 4}}");

@@ -78,7 +78,7 @@ static void end(struct role *role, const json_t *event, int64_t now_ns)
 {
     const char *reason = json_string_value(json_object_get(event, "reason"));
     bool agent_stops = reason != NULL && strcmp(reason, "stop") == 0;
-    role->is_held = false;
+    role->is_held = role->is_retained = false;
     // Another node can get a released lock at once, so the command must die now. The exception is
     // an agent that is stopping: it lets the lock expire instead, so the existing deadline still
     // holds.
@@ -94,6 +94,7 @@ static void apply_stopping(struct role *role, const json_t *event, int64_t now_n
     int64_t until_ns = time_of(event, "until");
     (void)now_ns;
     role->until_ns = until_ns != 0 ? until_ns : role->until_ns;
+    role->is_retained = until_ns != 0;
 }
 
 // Handles the agent's loss of its network connection by shortening the command's deadline, as if
@@ -102,6 +103,10 @@ static void apply_stopping(struct role *role, const json_t *event, int64_t now_n
 static void apply_link_down(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)event;
+    // Under `hold`, a lease that is kept for a stopping command outlasts the outage too.
+    if (role->is_retained && role->notice_ns > 0) {
+        return;
+    }
     if (!role->is_strict && !(role->kind == ROLE_STEADY && role->is_held)) {
         shorten(role, now_ns);
     }

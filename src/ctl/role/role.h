@@ -20,6 +20,7 @@ struct role {
     char group[65];    // the first group that the agent has reported; "": none yet
     bool is_strict;    // the group uses Raft
     bool is_held;      // this node currently has the leadership or lock
+    bool is_retained;  // the leadership has ended, but the agent keeps the lease for the command
     int64_t until_ns;  // the command must be dead by this time; kept after the role has ended
     int64_t gap_ns;    // the group's maximum message latency (--gap)
     int64_t span_ns;   // longest remaining lease time seen in any event; 0: no event yet
