@@ -93,6 +93,38 @@ def hold_gives_the_grace_in_a_long_outage(world: World) -> None:
     check(len(leader.times("done")) == 1, "the command was killed within its grace")
 
 
+@case(seconds=30, timing=DEFAULTS)
+def hold_keeps_the_grace_of_a_stop_through_a_restart(world: World) -> None:
+    """The broker restarts while the command cleans up after Ctrl-C. The command finishes, and the standby follows."""
+    job = Job(world)
+    leader = job.start("--hold", "--grace", "3", stop=2.7)
+    job.await_start()
+    start_standby(job, leader, "--hold")
+    stopped = leader.terminate()
+    world.wait("SIGTERM for the command", 2, lambda: leader.times("stopping"))
+    world.broker.kill()
+    wait_until(now() + 1)
+    world.broker.start()
+    leader.expect(0)
+    check(leader.times("done"), "the command was killed within its grace")
+    job.await_start(LEASE + 5, stopped)
+
+
+@case(seconds=50, timing=DEFAULTS)
+def hold_tells_the_wait_after_a_long_outage(world: World) -> None:
+    """While the line waits a lease after the broker's return, its verdict no longer blames the network."""
+    job = Job(world)
+    line = job.start("--hold")
+    job.await_start()
+    world.broker.kill()
+    wait_until(now() + 20)
+    returned = world.broker.start()
+    wait_until(returned + 6)
+    done = ctl(line, "check")
+    check(done.returncode == 2 and "the link is up again" in done.stdout, done)
+    job.await_start(LEASE, returned)
+
+
 @case(seconds=80, timing=DEFAULTS)
 def hold_runs_a_long_grace_under_a_short_keepalive(world: World) -> None:
     """The broker limits the keepalive to the lease. The command starts, and no renewal comes too late for it."""

@@ -309,14 +309,28 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
     return changes;
 }
 
+// Whether the outage is over, and counts only because another failure is pending.
+static bool has_reconnected(const struct verdict *verdict, enum cause cause)
+{
+    const struct cause_state *state = &verdict->states[cause];
+    return cause == CAUSE_DISCONNECTED && state->counts &&
+           verdict->updated_ns - state->seen_ns >= END_NS;
+}
+
 const char *verdict_sentence(const struct verdict *verdict, enum cause cause)
 {
+    if (has_reconnected(verdict, cause)) {
+        return "the link is up again, but the group has yet to recover from the outage";
+    }
     bool is_timed = cause == CAUSE_SERVICE_DOWN && verdict->timed[0] != '\0';
     return is_timed ? verdict->timed : verdict->causes.sentences[cause];
 }
 
 const char *verdict_remedy(const struct verdict *verdict, enum cause cause)
 {
+    if (has_reconnected(verdict, cause)) {
+        return "wait; a new leader starts when a whole lease has passed";
+    }
     if (cause == CAUSE_SERVICE_DOWN && verdict->causes.awaits_watchdog) {
         return "wait; the service then starts by itself";
     }
