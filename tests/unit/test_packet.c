@@ -184,7 +184,7 @@ TEST(an_option_that_a_transport_has_not_is_refused)
     ck_assert_ptr_null(opened.options[2].key);
     actor_link_free(node);
     ck_assert_str_eq(open_link("a", "never://h?ttl=3&mtu=9"),
-                     "URL never: unknown option mtu; allowed: iface ttl");
+                     "URL never: unknown option mtu; allowed: iface ttl hold");
 }
 
 TEST(an_encoding_that_a_build_has_not_is_refused)
