@@ -63,6 +63,14 @@ def receiver_without_scheme_is_noticed(world: World) -> None:
 
 
 @case(seconds=1)
+def receiver_without_event_is_refused(world: World) -> None:
+    """The error shows the right form, and omits the address."""
+    for address in ("https://ntfy.example/SECRET", "https://ntfy.example/SECRET?tpl=1", "ntfy.example/SECRET?a=b"):
+        done = world.run(*line(world), "--on", address)
+        check(done.returncode == 2 and "must be EVENT=COMMAND" in done.stderr and "SECRET" not in done.stderr, done)
+
+
+@case(seconds=1)
 def missing_command_is_noticed(world: World) -> None:
     """A bare `--` is still accepted, with a warning."""
     done = world.run(*line(world), "--")

@@ -170,6 +170,7 @@ static const struct {
     {"--cycle", "--cycle: an argument is missing"},
     {"-g", "-g: an argument is missing"},
     {"backup", "backup: only options are allowed"},
+    {"mqtt://h", "mqtt://h: only options are allowed; a broker's URL goes after -t"},
     {"-n a/b", "--name a/b: a node's name must be 1 to 64 bytes"},
     {"-g a -g a", "--group a: the group is named twice"},
     {"-g a/b", "--group a/b: "},

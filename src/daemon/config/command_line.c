@@ -121,7 +121,9 @@ void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
     // option.
     if (optind < argc && diagnostics->count == 0) {
         diagnostics_add(diagnostics, without_secrets(argv[optind]).text,
-                        "only options are allowed; a command goes after -- (see --help)");
+                        strstr(argv[optind], "://") != NULL
+                            ? "only options are allowed; a broker's URL goes after -t (see --help)"
+                            : "only options are allowed; a command goes after -- (see --help)");
     }
 }
 
@@ -246,6 +248,7 @@ void command_line_print_usage(void)
           "  -g, --group NAME       the group to join\n"
           "  -n, --name NAME        default: the host name, or HOST@GROUP with a command\n"
           "      --profile NAME     minimal: little traffic; quiet: be a station\n"
+          "      --hold             a job ends before another host starts it; for all hosts\n"
           "      --grace S          the command's time from SIGTERM to SIGKILL\n"
           "      --restart          stay when the command ends, and start it again\n"
           "      --stations         follow the group's stations\n"
@@ -257,7 +260,7 @@ void command_line_print_usage(void)
           "      --check            validate the settings, and print their effect\n"
           "\n"
           "Examples:\n"
-          "  actord -t mqtt://broker.example -g poller -- ./poller\n"
+          "  actord -t mqtt://broker.example -g poller --hold -- ./poller\n"
           "  actord -t mqtt://broker.example -g office --profile minimal --events\n"
           "`actord --help` lists all options. See also actord(8) and actord.conf(5).\n",
           stdout);

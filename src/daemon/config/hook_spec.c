@@ -499,6 +499,10 @@ const char *hook_action_key_error(const json_t *object, const char *key)
 static const char *parse_short_hook(const char *text, struct hook *hook)
 {
     const char *equals = strchr(text, '=');
+    // The text before a query's "=" is no event, and a message must not repeat it: it is a secret.
+    if (equals != NULL && memchr(text, '/', (size_t)(equals - text)) != NULL) {
+        return "must be EVENT=COMMAND or EVENT=URL, as in alert=https://HOST/PATH";
+    }
     if (equals == NULL) {
         return "must be EVENT=COMMAND, or a JSON object";
     }
