@@ -272,8 +272,10 @@ static const struct {
     {"preempt = Yes locked = on raw = 1 never = OFF",
      "preempt = true locked = true raw = true never = false"},
     {"transport = LOCAL:/Bus", "transport = local:/Bus"},
+#ifdef HAVE_MQTT
     {"events-to = SSL://Host", "events-to = mqtts://Host"},
     {"events-to = tcp://u:a+b=@h?x=${ACTORD_TEST_SET}", "events-to = 'mqtt://u:a+b=@h?x=7'"},
+#endif
     {"tag = { a=1, # one\n # b=2,\n c=*, // three\n}", "tag = { 'a=1', 'c=*' }"},
     {"on { event = * exec = { x, --y=1 } }", "on { event = '*' exec = { x, '--y=1' } }"},
 };
