@@ -53,7 +53,8 @@ class Root:
 
     def start_servers(self) -> None:
         certificate, key = self.authority.certify("broker", NAMES)
-        self.world.start_broker("allow_anonymous true", f"certfile {certificate}", f"keyfile {key}")
+        tls = f"certfile {certificate}", f"keyfile {key}"
+        self.world.start_broker("allow_anonymous true", *tls, "listener 1883 127.0.0.1")
         self.hook = SecureServer(self.world, self.authority, NAMES)
         self.hook_url = self.hook.url.replace("127.0.0.1", "hook.example")
         self.broker_url = f"mqtts://broker.example:{self.world.broker.port}"
@@ -95,7 +96,7 @@ class Root:
         self.stop(line)
         check(not line.said("^started"), line.log)
 
-        line = self.line(*variables, url="udp://239.255.77.77?iface=eth0")
+        line = self.line(*variables, url="mqtt://broker.example")
         self.world.wait("the hook's refusal", 20, lambda: line.said(UNKNOWN))
         self.stop(line)
         check(not self.hook.told, "the hook has reached an untrusted server")
