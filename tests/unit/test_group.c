@@ -111,7 +111,7 @@ int clock_gettime(clockid_t clock, struct timespec *now)
         ahead_ns += S / 1000000; // else nothing would come after anything
     }
     int64_t ns = now->tv_nsec + ahead_ns;
-    now->tv_sec += ns / S;
+    now->tv_sec += (time_t)(ns / S);
     now->tv_nsec = (long)(ns % S);
     return (int)status;
 }

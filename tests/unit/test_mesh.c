@@ -33,7 +33,9 @@ static int sends;
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
     int result = (int)syscall(TIME_SYSCALL(clock_gettime), clock, now);
-    now->tv_sec += clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE ? ahead_s : 0;
+    if (clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE) {
+        now->tv_sec += (time_t)ahead_s;
+    }
     return result;
 }
 
