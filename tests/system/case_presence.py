@@ -18,6 +18,7 @@ TOPIC = "actor/@/"
 ASKED = 5 + 2 + 1  # s after a link has come up: the node has asked for those whose presence was retained
 FORGOTTEN_MAX = 15.0  # s after it: who has died unseen is missed
 MISSED_MAX = 1.5 * 2 + 7  # s until mosquitto misses one that is silent, with the least keepalive
+DOUBTED = 5  # s after a will that may concern either of two processes: the survivor has announced itself (rule H1)
 
 PERSISTENT = ["persistence true", "autosave_on_changes true", "autosave_interval 1"]
 
@@ -94,7 +95,7 @@ def members_local(world: World) -> None:
     come_and_go(world)
 
 
-@case(seconds=20, timing=TOLERANT, long_lease=True)
+@case(seconds=25, timing=TOLERANT, long_lease=True)
 def restarted_beside_frozen(world: World) -> None:
     """A node is frozen, and started again elsewhere: when the broker finds the old connection dead,
     nobody takes the new one for lost; when that one dies, all do."""
@@ -108,6 +109,7 @@ def restarted_beside_frozen(world: World) -> None:
     wait_until(frozen + MISSED_MAX)
     world.check_unless_stalled("exceeded timeout" in world.broker.log.read_text(),
                                "the broker has not missed the old one")
+    wait_until(frozen + MISSED_MAX + DOUBTED)  # a false leave would come at the end of the doubt
     check_said(world, nodes[1:], "a", frozen)
     killed = again.kill()
     told = await_said(world, nodes[1:], "leave", "lost", "a", killed)
