@@ -44,7 +44,7 @@ def lease_settings(world: World) -> None:
         check(expected.items() <= found.items(), f"{options}: {found}")
     for wrong in ("2.9", "23.1", "0", "-1", "soon"):
         done = world.run("--check", "--lease", wrong)
-        check(done.returncode == 2 and "2 gap" in done.stderr, f"--lease {wrong}: {done.stderr}")
+        check(done.returncode == 2 and "3 to 23 s" in done.stderr, f"--lease {wrong}: {done.stderr}")
     for options, like in ((mqtt, "orderly stop"), (udp, "host silent"), (("--takeover", "slot"), "host silent")):
         found = printed(world, *options)
         check(found["orderly stop"] < found["host silent"], f"{options}: {found}")

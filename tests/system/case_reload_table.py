@@ -22,7 +22,7 @@ from world import World, side_by_side
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "doc" / "man" / "actord.8.in"
 IN_PLACE, REJOIN, RESTART = "In place", "Rejoin", "Restart"
-NOT_IN_FILES = {"grace", "config", "check", "print-services", "version", "help", "usage"}
+NOT_IN_FILES = {"grace", "restart", "config", "check", "print-services", "version", "help", "usage"}
 BATCHES = 12
 
 Effect = Callable[[Agent], Any]
