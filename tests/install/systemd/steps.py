@@ -3,7 +3,7 @@
 
   tutorial  builds the Debian package, and types doc/failover/tutorial.md and the broker's recipe
   operating upgrades a running voting pair of the last release as NEWS says, and types doc/failover/operating.md
-  upgrade   upgrades a `minimal` group, a pair and a fleet of the last release under its ACL, and watches the alerts
+  upgrade   upgrades a `minimal` group, a pair, two lines and a fleet of the last release, and watches the alerts
   package   upgrades the tutorial's set-up of release 0.3.0, types a key rotation, and tests the units and scripts
   services  runs a `service` section with nginx through faults, upgrades and reboots
   database  runs PostgreSQL on a Filesystem resource through a hand-over, reloads, an upgrade and a reboot
@@ -442,7 +442,7 @@ def from_source(site: Site) -> None:
 
 
 def configure_and_make(site: Site) -> None:
-    """README.md, typed literally: ./configure, make and make install, and then the unit"""
+    """doc/install.md, typed literally: ./configure, make and make install, and then the unit"""
     readme.configure_and_install(site.guests[1])
 
 

@@ -32,10 +32,15 @@ group field {
 # A station may reconnect before the agents do. Its will then waits for the promised report (R7), for 120 s. To that
 # come leave-after, alert-wait, and an agent's question to the other.
 ALERT_S = 240
+# The guests share the lock, which shows any overlap.
+JOB = """exec 9>>/shared/lock
+flock --nonblock 9 || echo twice >>/shared/starts
+uname -n >>/shared/starts
+exec sleep infinity"""
 
 
 def start_broker(pair: Pair) -> None:
-    """the broker has the ACL of the previous release, and a subscriber records the event topic"""
+    """the broker has the ACL of the previous release, a subscriber records the event topic, and nginx the alerts"""
     broker = pair.witness
     rules = [image.released_file(PREVIOUS, f"doc/acl/{name}.acl") for name in ("stations", "fleet", "node")]
     broker.write("/etc/mosquitto/acl", "\n".join(rules))
@@ -45,6 +50,9 @@ def start_broker(pair: Pair) -> None:
     broker.run("mosquitto_passwd -U /etc/mosquitto/passwords; systemctl restart mosquitto; touch /shared/events")
     subscriber = f"{SUBSCRIBE} -c -i recorder -q 1 -t actor/+/event"
     broker.run(f"systemd-run -p Restart=always -p StandardOutput=append:/shared/events {subscriber}")
+    broker.write("/etc/nginx/conf.d/webhook.conf", WEBHOOK)
+    broker.run("systemctl restart nginx")
+    pair.everywhere("echo 192.0.2.3 alerts.example >>/etc/hosts")
 
 
 def changes(pair: Pair) -> list[str]:
@@ -108,6 +116,36 @@ def alerts(pair: Pair) -> list[dict]:
     return [json.loads(line) for line in pair.witness.run("cat /var/log/webhook").splitlines() if line]
 
 
+def lines(pair: Pair) -> None:
+    """so is a group of lines, whose command moves once, and which raises an alarm only for the next crash"""
+    leader, standby = pair.guests
+    starts = pair.witness.shared / "starts"
+    starts.write_text("")
+    (pair.witness.shared / "events").write_text("")
+    for host in pair.guests:
+        host.run(f"apt-get install -y /shared/{PREVIOUS}/*.deb; echo secret >password")
+        host.write("/root/job", JOB)
+        login = f"-t mqtt://{host.name}@192.0.2.3 --password-file /root/password -n {host.name}"
+        line = f"actord {login} -g {GROUP} --listen /run/line --on alert=http://alerts.example/ -- sh /root/job"
+        host.run(f"systemd-run --unit=line -p KillMode=mixed -p StateDirectory=line {line}")
+        wait("the command", 60, starts.read_text)
+    wait("both joins", 60, lambda: {f"{host.name} joined" for host in pair.guests} <= set(changes(pair)))
+    wait("the verdict ok", 60, lambda: all(host.succeeds("actorctl -s /run/line check") for host in pair.guests))
+    expected = changes(pair)
+    for host in (standby, leader):
+        host.run(f"apt-get install -y {pair.package}; systemctl restart line")
+        time.sleep(CALM_S)
+        host.run(f"actorctl -s /run/line check; ! /proc/$(pidof actord)/exe --version | grep -F {PREVIOUS}")
+        expected += [f"{host.name} left", f"{host.name} joined"]
+        check(changes(pair) == expected, f"after the upgrade of {host.name}, the topic has {changes(pair)}")
+    check(starts.read_text().split() == [leader.name, standby.name], f"the command's starts: {starts.read_text()}")
+    check(not any(alert["names"] for alert in alerts(pair)), f"the upgrade has caused the alerts {alerts(pair)}")
+    leader.run("systemctl kill --signal=KILL line")
+    wait("an alert for the crash", ALERT_S, lambda: any(leader.name in alert["names"] for alert in alerts(pair)))
+    standby.run("systemctl stop line")
+    pair.everywhere("apt-get purge -y actord")
+
+
 def lose_station(pair: Pair, name: str) -> None:
     """Kills the station, and waits for the alert."""
     expected = [*changes(pair), f"{name} lost"]
@@ -119,9 +157,7 @@ def lose_station(pair: Pair, name: str) -> None:
 def fleet(pair: Pair) -> None:
     """so is a fleet with a missing station, and the only further alert is that for the next crash"""
     site = pair.witness
-    site.write("/etc/nginx/conf.d/webhook.conf", WEBHOOK)
-    site.run(f"systemctl restart nginx; apt-get install -y /shared/{PREVIOUS}/*.deb; echo secret >password")
-    pair.everywhere("echo 192.0.2.3 alerts.example >>/etc/hosts")
+    site.run(f"apt-get install -y /shared/{PREVIOUS}/*.deb; echo secret >password")
     start_previous(pair, FLEET, "agent")
     for name in STATIONS:
         login = f"-t mqtt://{name}@192.0.2.3 --password-file /root/password"
@@ -137,4 +173,4 @@ def fleet(pair: Pair) -> None:
     pair.everywhere("actorctl stations | grep '^1 online, 0 asleep, 2 offline'; actorctl outages | grep pump3")
 
 
-STEPS: tuple[Callable[[Pair], None], ...] = (start_broker, minimal_group, service_pair, fleet)
+STEPS: tuple[Callable[[Pair], None], ...] = (start_broker, minimal_group, service_pair, lines, fleet)
