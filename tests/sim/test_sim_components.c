@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The parts of the simulator: chance, the queue, slots, the measure and the trace.
+// The parts of the simulator: chance, the queue, slots, packets, the measure and the trace.
 
 #include "harness/test.h"
 #include "sim/observe/measure.h"
 #include "sim/observe/trace.h"
 #include "sim/world/event_heap.h"
 #include "sim/world/prng.h"
+#include "sim/world/sim_packet.h"
 #include "sim/world/slots.h"
 
 #include <math.h>
@@ -164,6 +165,36 @@ TEST(slots_collide_once)
     ck_assert_uint_eq(slots.count, 1);
     ck_assert_uint_eq(slots.collided, 1);
     ck_assert_int_eq(slots.begun_ns, ns(1));
+}
+
+// --- Packets -----------------------------------------------------------------------------------
+
+CASE("Packets");
+
+TEST(delayed_link_up_changes_no_limit_of_the_link)
+{
+    struct sim_packet *packet = sim_packet_new_control(INPUT_LINK_UP);
+    const struct input input = sim_packet_input(packet);
+    ck_assert_int_eq(input.type, INPUT_LINK_UP);
+    ck_assert_int_eq(input.limits.lease_ns, 0);
+    ck_assert_uint_eq(input.limits.packet_max, 0);
+    ck_assert_uint_eq(input.limits.view_max, 0);
+    ck_assert_uint_eq(input.limits.crowd, 0);
+    sim_packet_unref(packet);
+}
+
+TEST(presence_notification_names_its_peer)
+{
+    const enum input_type types[] = {INPUT_PEER_PRESENT, INPUT_PEER_MISSING, INPUT_PEER_GONE};
+    const struct peer peer = {name_of("a"), 7};
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+        struct sim_packet *packet = sim_packet_new_presence(&peer, types[i]);
+        const struct input input = sim_packet_input(packet);
+        ck_assert_int_eq(input.type, types[i]);
+        ck_assert(name_equal(input.peer.name, peer.name));
+        ck_assert_uint_eq(input.peer.incarnation, 7);
+        sim_packet_unref(packet);
+    }
 }
 
 // --- The measure: nodes are real, what they report is made up ----------------------------------

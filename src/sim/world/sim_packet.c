@@ -169,14 +169,24 @@ void sim_packet_unref(struct sim_packet *packet)
     }
 }
 
+static bool is_presence(enum input_type type)
+{
+    return type == INPUT_PEER_PRESENT || type == INPUT_PEER_MISSING || type == INPUT_PEER_GONE;
+}
+
 struct input sim_packet_input(const struct sim_packet *packet)
 {
-    struct input input = {.type = packet->type};
+    // The input's data are a union, and must stay zero for a control packet. An initializer is
+    // only certain to clear the union's first member.
+    struct input input;
+    memset(&input, 0, sizeof input);
+    input.type = packet->type;
+
     if (packet->type == INPUT_MESSAGE) {
         input.message = &packet->message;
     } else if (packet->type == INPUT_PEER_ASKED) {
         input.name = packet->message.node;
-    } else {
+    } else if (is_presence(packet->type)) {
         input.peer = (struct peer){packet->message.node, packet->incarnation};
     }
     return input;
