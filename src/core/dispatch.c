@@ -6,7 +6,7 @@
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
 #include "core/election/handover.h"
-#include "core/election/turn_lease.h"
+#include "core/election/own_turn.h"
 #include "core/lease/steady.h"
 #include "core/membership/drain.h"
 #include "core/membership/failure_detector.h"

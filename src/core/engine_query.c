@@ -3,7 +3,7 @@
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "core/election/handover.h"
-#include "core/election/turn_lease.h"
+#include "core/election/own_turn.h"
 #include "core/lease/lease_waits.h"
 #include "core/lease/standby.h"
 #include "core/lease/steady.h"

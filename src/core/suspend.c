@@ -5,8 +5,8 @@
 #include "core/base/effects.h"
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
-#include "core/election/history.h"
-#include "core/election/turn_lease.h"
+#include "core/election/hist_send.h"
+#include "core/election/own_turn.h"
 #include "join.h"
 
 void suspend_init(struct engine *e)

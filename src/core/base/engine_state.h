@@ -557,11 +557,11 @@ struct engine {
     PART(turn_events) struct reported_events reported;
 
     PART(beacon_recv) struct turn turn;
-    PART(holdoff) struct holdoff holdoff;
-    PART(order) struct election_order order;
-    PART(turn_lease) struct turn_lease turn_lease;
+    PART(minimum_waits) struct holdoff holdoff;
+    PART(schedule) struct election_order order;
+    PART(own_turn) struct turn_lease turn_lease;
     PART(handover) struct handover handover;
-    PART(history) struct hist_schedule hist;
+    PART(hist_send) struct hist_schedule hist;
 
     PART(roster) struct view view;
     PART(ranks) struct ranks ranks;

@@ -85,7 +85,7 @@ struct node {
         bool is_suspect;         // the member would have expired if it could not respond
         bool is_leave_tentative; // its last event is a leave that the questions have yet to confirm
     };
-    PART(order) struct {
+    PART(schedule) struct {
         uint64_t known_slot; // number of the turn in which the node's first message arrived
         uint64_t sent_slot;  // number of the last turn that the node announced as leader
         uint8_t missed;      // how many turns the node has missed since its last message
@@ -109,7 +109,7 @@ struct node {
     };
     // The node is in a planned absence (rule S5). The field is placed here to fill padding.
     PART(absence) bool is_away;
-    PART(history) struct {
+    PART(hist_send) struct {
         // When a message that reports this node as leader was last sent or received.
         int64_t hist_ns;
     };

@@ -2,8 +2,8 @@
 #include "handover.h"
 
 #include "core/base/predicates.h"
-#include "holdoff.h"
-#include "order.h"
+#include "minimum_waits.h"
+#include "schedule.h"
 
 void handover_init(struct engine *e)
 {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Computes the minimum time that this node must wait before it announces a turn as leader
-// (rule W1). The delays that depend on the order of the candidates are in order.h (rule D1) and
+// (rule W1). The delays that depend on the order of the candidates are in schedule.h (rule D1) and
 // handover.h (rule H2).
-#ifndef CORE_ELECTION_HOLDOFF_H
-#define CORE_ELECTION_HOLDOFF_H
+#ifndef CORE_ELECTION_MINIMUM_WAITS_H
+#define CORE_ELECTION_MINIMUM_WAITS_H
 
-#include "conflict.h"
+#include "collisions.h"
 
 void holdoff_init(struct engine *e);
 

@@ -2,8 +2,8 @@
 // The state machine of this node's turn as turn holder. The node announces itself as leader, waits
 // for competing announcements ("pending"), and then leads. A leader can also announce its next turn
 // while it still leads ("renewing").
-#ifndef CORE_ELECTION_TURN_LEASE_H
-#define CORE_ELECTION_TURN_LEASE_H
+#ifndef CORE_ELECTION_OWN_TURN_H
+#define CORE_ELECTION_OWN_TURN_H
 
 #include "core/base/engine_state.h"
 

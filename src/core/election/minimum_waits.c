@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "holdoff.h"
+#include "minimum_waits.h"
 
 #include "core/base/effects.h"
 #include "core/base/predicates.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Decides which node joins the leader rotation next (rules E1, X1), and how long this node waits
 // before it announces its own turn as leader (rule D1).
-#ifndef CORE_ELECTION_ORDER_H
-#define CORE_ELECTION_ORDER_H
+#ifndef CORE_ELECTION_SCHEDULE_H
+#define CORE_ELECTION_SCHEDULE_H
 
 #include "core/base/engine_state.h"
 

@@ -3,8 +3,8 @@
 // when a network partition heals (rule F3), and when this node wins a leadership conflict
 // (rule F2). The whole group sends at most one per leader in twice the maximum latency; replies to
 // joining nodes may be one latency apart.
-#ifndef CORE_ELECTION_HISTORY_H
-#define CORE_ELECTION_HISTORY_H
+#ifndef CORE_ELECTION_HIST_SEND_H
+#define CORE_ELECTION_HIST_SEND_H
 
 #include "core/base/engine_state.h"
 

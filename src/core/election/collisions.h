@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Resolves conflicts between leaders: decides what a received message about who leads means for the
 // current turn (rules Y1, P1, F1 to F6). Changes no state; beacon_recv.c applies the result.
-#ifndef CORE_ELECTION_CONFLICT_H
-#define CORE_ELECTION_CONFLICT_H
+#ifndef CORE_ELECTION_COLLISIONS_H
+#define CORE_ELECTION_COLLISIONS_H
 
 #include "core/base/engine_state.h"
 

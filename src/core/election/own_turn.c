@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "turn_lease.h"
+#include "own_turn.h"
 
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"

@@ -2,7 +2,7 @@
 // How long a node waits after a beacon (D1): the table of the paper as numbers, d in gaps after
 // the end of the cycle.
 
-#include "core/election/delay.h"
+#include "core/election/slot_times.h"
 #include "harness/test.h"
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-#include "order.h"
+#include "schedule.h"
 
 #include "core/base/predicates.h"
-#include "delay.h"
+#include "slot_times.h"
 
 // Peers that run the Python implementation normally start to lead at random times (rule X1). If one
 // has not led for this many full rounds of all leaders, it is scheduled like any other node.

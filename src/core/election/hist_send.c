@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "history.h"
+#include "hist_send.h"
 
 #include "core/base/effects.h"
 #include "core/base/predicates.h"

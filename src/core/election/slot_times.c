@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "delay.h"
+#include "slot_times.h"
 
 // When the 1st, 2nd, ... candidate announces itself as the next leader: the time after the end of
 // the current turn, in thousandths of the maximum latency (rule D1). The candidates' timers can

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "conflict.h"
+#include "collisions.h"
 
 #include "core/base/predicates.h"
 

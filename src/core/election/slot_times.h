@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Pure functions that compute how long a node waits before it announces its turn as leader, in
 // nanoseconds from the last announcement (rule D1).
-#ifndef CORE_ELECTION_DELAY_H
-#define CORE_ELECTION_DELAY_H
+#ifndef CORE_ELECTION_SLOT_TIMES_H
+#define CORE_ELECTION_SLOT_TIMES_H
 
 #include "core/base/params.h"
 
