@@ -20,7 +20,7 @@
 
 void beacon_recv_init(struct engine *e)
 {
-    e->turn.head.heard_ns = LONG_AGO_NS;
+    e->turn.head.learned_ns = LONG_AGO_NS;
     e->turn.pending_end_ns = NEVER;
 }
 
@@ -49,9 +49,9 @@ static void intern_history(struct engine *e, struct received_turn *h)
 
 static void move_to_front(struct engine *e, node_id id)
 {
-    e->turn.before = e->turn.ring;
-    order_save_entry(e);
-    order_note_entry(e, id, ring_find(&e->turn.ring, id) >= 0);
+    e->turn.previous_ring = e->turn.ring;
+    schedule_save_entry(e);
+    schedule_note_entry(e, id, ring_find(&e->turn.ring, id) >= 0);
     ring_move_to_front(&e->turn.ring, id, ring_size(e));
 }
 
@@ -59,8 +59,8 @@ static void move_to_front(struct engine *e, node_id id)
 // that claimed leadership at the same time (rule F2).
 static void undo_turn(struct engine *e)
 {
-    e->turn.ring = e->turn.before;
-    order_restore_entry(e);
+    e->turn.ring = e->turn.previous_ring;
+    schedule_restore_entry(e);
 }
 
 // Starts a leader's turn. `is_new` is false if two nodes claimed the same turn and the winner now
@@ -70,16 +70,16 @@ static void start_turn(struct engine *e, bool is_new, struct effects *fx)
     e->turn.head.follower = NODE_ABSENT;
     if (is_new) {
         doubt_turn_begins(e);
-        node_id silent = order_count_miss(e);
+        node_id silent = schedule_count_miss(e);
         if (silent != NODE_ABSENT) {
             failure_detector_silent(e, silent, fx);
         }
         e->turn.slot++;
     }
-    e->turn.head.heard_ns = e->now_ns;
-    order_begin_turn(e);
+    e->turn.head.learned_ns = e->now_ns;
+    schedule_begin_turn(e);
     handover_new_turn(e);
-    history_cancel(e);
+    hist_send_cancel(e);
     index_turn_begins(e, fx);
 }
 
@@ -87,9 +87,9 @@ static void record_head(struct engine *e, const struct message *m)
 {
     struct head *head = &e->turn.head;
     head->by_beacon = m->type == MESSAGE_PING;
-    head->lone = m->history.count == 1;
-    head->in_time = head->by_beacon && e->now_ns >= e->suspend.backlog_until_ns;
-    head->again = false;
+    head->is_lone = m->history.count == 1;
+    head->was_read_promptly = head->by_beacon && e->now_ns >= e->suspend.backlog_until_ns;
+    head->is_repeat = false;
     head->contents = message_content_hash(m);
     store_value(&head->value, m->value);
     e->turn.pending_end_ns = e->now_ns + e->params.gap_ns;
@@ -103,10 +103,10 @@ static void adopt_history(struct engine *e, const struct received_turn *h)
     e->turn.ring = h->history;
     ring_truncate(&e->turn.ring, ring_size(e));
     ring_fill(&e->turn.ring, &rest, ring_size(e));
-    order_assume_entry(e, h->sender);
-    e->turn.before.count = e->turn.ring.count - 1;
-    memcpy(e->turn.before.ids, e->turn.ring.ids + 1,
-           e->turn.before.count * sizeof *e->turn.before.ids);
+    schedule_assume_entry(e, h->sender);
+    e->turn.previous_ring.count = e->turn.ring.count - 1;
+    memcpy(e->turn.previous_ring.ids, e->turn.ring.ids + 1,
+           e->turn.previous_ring.count * sizeof *e->turn.previous_ring.ids);
 }
 
 // Updates the local list of recent leaders from a received one (rule F3). If the received list
@@ -121,7 +121,7 @@ static void follow_history(struct engine *e, struct received_turn *h, bool is_ne
         adopt_history(e, h);
     } else {
         if (depth > 1) {
-            order_missed_turns(e);
+            schedule_missed_turns(e);
         }
         for (uint32_t i = depth > 1 ? (uint32_t)depth : 1; i-- > 0;) {
             move_to_front(e, h->history.ids[i]);
@@ -144,7 +144,7 @@ static void replace_ring(struct engine *e, struct received_turn *h, struct effec
 // Records when the sender announced its turn, which helps to detect a node that can send but not
 // receive (rule F6). A repeat within the maximum latency is ignored as a duplicate.
 static void note_beacon(struct engine *e, const struct received_turn *h,
-                        const struct conflict_result *result)
+                        const struct turn_verdict *result)
 {
     struct node *node = nodes_get(&e->nodes, h->sender);
     if (e->now_ns - node->beacon_ns >= e->params.gap_ns) {
@@ -157,25 +157,25 @@ static void note_beacon(struct engine *e, const struct received_turn *h,
 void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct effects *fx)
 {
     struct received_turn h;
-    conflict_read_history(e, m, &h);
+    collisions_read_history(e, m, &h);
     if (!h.by_beacon) {
         // Another node, not the leader, has answered this node's join message. The peers will not
         // let this node join the ring before the next turn.
-        order_self_joined(e, e->turn.slot + 1);
+        schedule_self_joined(e, e->turn.slot + 1);
     }
     replace_ring(e, &h, fx);
     if (h.by_beacon) {
-        note_beacon(e, &h, &(struct conflict_result){0});
+        note_beacon(e, &h, &(struct turn_verdict){0});
     }
-    holdoff_note_beacon(e, &h);
+    minimum_waits_note_beacon(e, &h);
 }
 
 void beacon_recv_begin_own_turn(struct engine *e, struct effects *fx)
 {
     bool again = head_is_me(e);
     move_to_front(e, SELF);
-    e->turn.head.by_beacon = e->turn.head.in_time = true;
-    e->turn.head.again = again;
+    e->turn.head.by_beacon = e->turn.head.was_read_promptly = true;
+    e->turn.head.is_repeat = again;
     store_value(&e->turn.head.value, offered_value(e));
     e->turn.pending_end_ns = NEVER;
     start_turn(e, true, fx);
@@ -183,29 +183,33 @@ void beacon_recv_begin_own_turn(struct engine *e, struct effects *fx)
 
 void beacon_recv_own_beacon_sent(struct engine *e)
 {
-    e->turn.head.lone = e->beacons.last.lone;
+    e->turn.head.is_lone = e->beacons.last.is_lone;
 }
 
 // --- Applying a conflict result ------------------------------------------------------------------
 
 static const enum note notes[] = {
-    [CONFLICT_DUPLICATE] = NOTE_DUPLICATE,         [CONFLICT_REPEAT_TURN] = NOTE_REPEAT_TURN,
-    [CONFLICT_NEXT_TURN] = NOTE_NEXT_TURN,         [CONFLICT_MERGE] = NOTE_MERGE,
-    [CONFLICT_COLLISION_WON] = NOTE_COLLISION_WON, [CONFLICT_COLLISION_LOST] = NOTE_COLLISION_LOST,
-    [CONFLICT_NO_VALUE] = NOTE_NO_VALUE,           [CONFLICT_SEND_ONLY] = NOTE_STILL_SEND_ONLY,
-    [CONFLICT_HIST_ADOPTED] = NOTE_HIST_ADOPTED,
+    [BEACON_DUPLICATE] = NOTE_DUPLICATE,
+    [BEACON_REPEAT_TURN] = NOTE_REPEAT_TURN,
+    [BEACON_NEXT_TURN] = NOTE_NEXT_TURN,
+    [BEACON_MERGE] = NOTE_MERGE,
+    [BEACON_LOSES_COLLISION] = NOTE_COLLISION_WON,
+    [BEACON_WINS_COLLISION] = NOTE_COLLISION_LOST,
+    [BEACON_NO_VALUE] = NOTE_NO_VALUE,
+    [BEACON_ONE_WAY] = NOTE_STILL_SEND_ONLY,
+    [HIST_ADOPTED] = NOTE_HIST_ADOPTED,
 };
 
 static void handle_duplicate(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
     // True if, until now, this node knew of the current leader only from a third node's report.
     bool is_first = !e->turn.head.by_beacon;
-    e->turn.head.heard_ns = e->now_ns;
+    e->turn.head.learned_ns = e->now_ns;
     e->turn.head.by_beacon = true;
     if (is_first) {
         index_turn_begins(e, fx);
     }
-    e->turn.head.in_time = e->now_ns >= e->suspend.backlog_until_ns;
+    e->turn.head.was_read_promptly = e->now_ns >= e->suspend.backlog_until_ns;
     e->turn.head.contents = message_content_hash(h->m);
 }
 
@@ -214,7 +218,7 @@ static void repeat_turn(struct engine *e, const struct received_turn *h, struct 
 {
     move_to_front(e, h->sender);
     record_head(e, h->m);
-    e->turn.head.again = true;
+    e->turn.head.is_repeat = true;
     start_turn(e, true, fx);
 }
 
@@ -222,7 +226,7 @@ static void repeat_turn(struct engine *e, const struct received_turn *h, struct 
 // is started (rule F6).
 static void mark_send_only(struct engine *e, node_id id, struct effects *fx)
 {
-    failure_detector_send_only(e, id, fx);
+    failure_detector_one_way(e, id, fx);
     if (ring_at(&e->turn.ring, 0) == id) {
         handover_start(e, true);
     }
@@ -231,8 +235,8 @@ static void mark_send_only(struct engine *e, node_id id, struct effects *fx)
 static void clear_send_only(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    if (node->send_only_ns != 0) {
-        node->send_only_ns = 0;
+    if (node->one_way_ns != 0) {
+        node->one_way_ns = 0;
         failure_detector_receives_again(e, id, fx);
     }
 }
@@ -240,20 +244,20 @@ static void clear_send_only(struct engine *e, node_id id, struct effects *fx)
 // Ends this node's turn as leader, or cancels the turn that it has announced, if the other node's
 // announcement takes precedence (rule Y1).
 static void yield_turn(struct engine *e, const struct received_turn *h,
-                       const struct conflict_result *result, struct effects *fx)
+                       const struct turn_verdict *result, struct effects *fx)
 {
-    bool is_beaten = result->is_merge || result->type == CONFLICT_COLLISION_LOST ||
-                     result->type == CONFLICT_HIST_ADOPTED;
+    bool is_beaten =
+        result->is_merge || result->type == BEACON_WINS_COLLISION || result->type == HIST_ADOPTED;
     if (result->ends_tag) {
-        turn_lease_end_tag(e, UNTAG_HANDOVER, fx);
+        own_turn_end_hold(e, UNTAG_HANDOVER, fx);
     }
     if (!result->yields) {
         return;
     }
     if (is_beaten) {
-        turn_lease_lose(e, h->m->history.names[0], fx);
+        own_turn_lose(e, h->m->history.names[0], fx);
     } else {
-        turn_lease_give_up(e, UNTAG_HANDOVER, fx);
+        own_turn_give_up(e, UNTAG_HANDOVER, fx);
     }
 }
 
@@ -271,46 +275,46 @@ static void report_merge(struct engine *e, const struct received_turn *h, const 
         vers_introduce_again(e);
     }
     if (is_replaced && h->by_beacon) {
-        history_schedule_after_merge(e, local, value);
+        hist_send_schedule_after_merge(e, local, value);
     }
 }
 
 static void change_head(struct engine *e, struct received_turn *h,
-                        const struct conflict_result *result, struct effects *fx)
+                        const struct turn_verdict *result, struct effects *fx)
 {
     switch (result->type) {
-    case CONFLICT_DUPLICATE:
+    case BEACON_DUPLICATE:
         handle_duplicate(e, h, fx);
         break;
-    case CONFLICT_REPEAT_TURN:
+    case BEACON_REPEAT_TURN:
         if (result->is_early) {
             vers_introduce_to_lone_head(e);
         }
         repeat_turn(e, h, fx);
         break;
-    case CONFLICT_NEXT_TURN:
-    case CONFLICT_MERGE:
+    case BEACON_NEXT_TURN:
+    case BEACON_MERGE:
         follow_history(e, h, true, fx);
         break;
-    case CONFLICT_COLLISION_WON:
+    case BEACON_LOSES_COLLISION:
         if (head_is_me(e) && e->self.enabled) {
-            history_send_now(e, fx);
+            hist_send_now(e, fx);
         }
         break;
-    case CONFLICT_COLLISION_LOST:
+    case BEACON_WINS_COLLISION:
         undo_turn(e);
         follow_history(e, h, false, fx);
         break;
-    case CONFLICT_SEND_ONLY:
-        nodes_get(&e->nodes, h->sender)->send_only_ns = e->now_ns;
+    case BEACON_ONE_WAY:
+        nodes_get(&e->nodes, h->sender)->one_way_ns = e->now_ns;
         if (result->becomes_send_only) {
             mark_send_only(e, h->sender, fx);
         }
         break;
-    case CONFLICT_NO_VALUE:
-    case CONFLICT_HIST:
+    case BEACON_NO_VALUE:
+    case HIST_IGNORED:
         break;
-    case CONFLICT_HIST_ADOPTED:
+    case HIST_ADOPTED:
         failure_detector_refuted(e, h->sender, fx);
         replace_ring(e, h, fx);
         break;
@@ -318,13 +322,13 @@ static void change_head(struct engine *e, struct received_turn *h,
 }
 
 static void apply_result(struct engine *e, struct received_turn *h,
-                         const struct conflict_result *result, struct effects *fx)
+                         const struct turn_verdict *result, struct effects *fx)
 {
     struct ring local = e->turn.ring;
     struct stored_value value;
     store_value(&value, head_value(e));
-    if (result->type != CONFLICT_HIST) {
-        bool is_on_schedule = result->is_on_schedule && result->type != CONFLICT_COLLISION_WON;
+    if (result->type != HIST_IGNORED) {
+        bool is_on_schedule = result->is_on_schedule && result->type != BEACON_LOSES_COLLISION;
         enum note note = result->becomes_send_only ? NOTE_SEND_ONLY
                          : is_on_schedule          ? NOTE_ON_SCHEDULE
                                                    : notes[result->type];
@@ -340,23 +344,23 @@ static void apply_result(struct engine *e, struct received_turn *h,
 void beacon_recv_handle(struct engine *e, const struct message *m, struct effects *fx)
 {
     struct received_turn h;
-    conflict_read_history(e, m, &h);
-    struct conflict_result result =
-        h.by_beacon ? conflict_classify_beacon(e, &h) : conflict_classify_hist(e, &h);
+    collisions_read_history(e, m, &h);
+    struct turn_verdict result =
+        h.by_beacon ? collisions_classify_beacon(e, &h) : collisions_classify_hist(e, &h);
     if (!h.by_beacon) {
-        history_received(e, m);
+        hist_send_note_received(e, m);
     }
     if (h.by_beacon) {
         note_beacon(e, &h, &result);
     }
     apply_result(e, &h, &result, fx);
-    if (result.type == CONFLICT_SEND_ONLY) {
+    if (result.type == BEACON_ONE_WAY) {
         return;
     }
     if (h.by_beacon) {
         clear_send_only(e, h.sender, fx);
     }
-    holdoff_note_beacon(e, &h);
+    minimum_waits_note_beacon(e, &h);
 }
 
 // --- Other inputs --------------------------------------------------------------------------------
@@ -373,7 +377,7 @@ void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx)
 // second leader either.
 void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx)
 {
-    if (e->now_ns - nodes_get(&e->nodes, id)->send_only_ns > cycle_max_ns(e)) {
+    if (e->now_ns - nodes_get(&e->nodes, id)->one_way_ns > beacon_period_ns(e)) {
         clear_send_only(e, id, fx);
     }
 }
@@ -388,14 +392,14 @@ void beacon_recv_note_follower(struct engine *e, const struct message *m)
 
 void beacon_recv_reset(struct engine *e)
 {
-    e->turn.ring.count = e->turn.before.count = 0;
+    e->turn.ring.count = e->turn.previous_ring.count = 0;
     e->turn.pending_end_ns = NEVER;
 }
 
 void beacon_recv_truncate_ring(struct engine *e)
 {
     ring_truncate(&e->turn.ring, ring_size(e));
-    ring_truncate(&e->turn.before, ring_size(e));
+    ring_truncate(&e->turn.previous_ring, ring_size(e));
 }
 
 void beacon_recv_cancel_timer(struct engine *e)
@@ -407,6 +411,6 @@ void beacon_recv_pending_due(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= e->turn.pending_end_ns) {
         e->turn.pending_end_ns = NEVER;
-        turn_events_other_leader(e, fx);
+        turn_events_other_holder(e, fx);
     }
 }

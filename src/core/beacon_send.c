@@ -35,23 +35,24 @@ void beacon_send_schedule(struct engine *e)
         return;
     }
     uint64_t spread = hash_mix(nodes_get(&e->nodes, SELF)->hash ^ e->turn.slot);
-    int64_t due_ns =
-        e->turn.ring.count == 0 ? e->now_ns : e->turn.head.heard_ns + order_delay_ns(e, spread);
+    int64_t due_ns = e->turn.ring.count == 0
+                         ? e->now_ns
+                         : e->turn.head.learned_ns + schedule_delay_ns(e, spread);
     due_ns = earlier(due_ns, handover_due_ns(e, spread));
     // Wait at least one maximum latency after this node's previous turn announcement (rule W1).
     due_ns = later(due_ns, e->beacons.last.at_ns + e->params.gap_ns);
     // Also wait a minimum time after other nodes' turn announcements (rule W1).
-    due_ns = later(due_ns, holdoff_end_ns(e));
+    due_ns = later(due_ns, minimum_waits_end_ns(e));
     if (is_ready(e)) {
         // Wait at least one maximum latency after this node announced that it stops leading
         // (rule W1).
         due_ns = later(due_ns, e->vers.last_end_ns + e->params.gap_ns);
     }
     due_ns = later(due_ns, e->suspend.quiet_until_ns);
-    if (e->turn_lease.pending_end_ns != NEVER) {
+    if (e->own_turn.pending_end_ns != NEVER) {
         // Do not announce leadership again while the previous announcement could still lose to a
         // competing one. That could otherwise happen after the turn length was reduced.
-        due_ns = later(due_ns, e->turn_lease.pending_end_ns);
+        due_ns = later(due_ns, e->own_turn.pending_end_ns);
     }
     e->beacons.due_ns = later(due_ns, e->now_ns);
 }
@@ -60,7 +61,7 @@ void beacon_send_schedule(struct engine *e)
 // able to lead, because their readiness is unknown.
 static bool leads_alone(const struct engine *e)
 {
-    int64_t since_ns = e->now_ns - 2 * cycle_max_ns(e);
+    int64_t since_ns = e->now_ns - 2 * beacon_period_ns(e);
     for (node_id id = e->nodes.newest; id != NODE_ABSENT; id = nodes_get(&e->nodes, id)->older) {
         const struct node *node = nodes_get(&e->nodes, id);
         bool may_lead = !node->is_actord || node->ready != READY_NO;
@@ -84,17 +85,17 @@ static void send_beacon(struct engine *e, struct effects *fx)
     e->beacons.contents = message_content_hash(m);
     e->beacons.previous = e->beacons.last;
     e->beacons.last.at_ns = e->now_ns;
-    e->beacons.last.lone = m->history.count == 1;
+    e->beacons.last.is_lone = m->history.count == 1;
     store_value(&e->beacons.last.value, m->value);
     e->beacons.slot = e->turn.slot;
-    e->beacons.alone = leads_alone(e);
+    e->beacons.was_alone = leads_alone(e);
 }
 
 // Whether this node is taking over before the current leader's turn is over, which happens if that
 // leader is gone or can no longer lead (rule W2).
 static bool is_early(const struct engine *e)
 {
-    int64_t next_ns = e->turn.head.heard_ns + e->params.cycle_ns - e->params.gap_ns;
+    int64_t next_ns = e->turn.head.learned_ns + e->params.cycle_ns - e->params.gap_ns;
     return e->turn.ring.count > 0 && !head_is_me(e) && e->now_ns < next_ns;
 }
 
@@ -113,9 +114,9 @@ static void take_turn(struct engine *e, struct effects *fx)
     send_beacon(e, fx);
     beacon_recv_own_beacon_sent(e);
     join_beacon_sent(e);
-    turn_lease_start_pending(e, may_inherit);
+    own_turn_start_pending(e, may_inherit);
     if (is_successor) {
-        turn_lease_become_successor(e);
+        own_turn_become_successor(e);
     }
 }
 

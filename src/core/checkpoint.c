@@ -26,8 +26,8 @@
         TIME(path.splits), TIME(path.n_hosts), FLAG(path.force_in)
 #define VALUE(path) NUMBER(path.len, VALUE_MAX_BYTES), MANY(struct engine, path.cbor, AS_TEXT)
 #define RING(path) NUMBER(path.count, RING_MAX), MANY(struct engine, path.ids, AS_NODE)
-#define SENT(path) TIME(path.at_ns), FLAG(path.lone), VALUE(path.value)
-#define ENTRY(path) NODE(path.who), NUMBER(path.turns_since, 0), FLAG(path.seen)
+#define SENT(path) TIME(path.at_ns), FLAG(path.is_lone), VALUE(path.value)
+#define ENTRY(path) NODE(path.who), NUMBER(path.turns_since, 0), FLAG(path.is_observed)
 #define RENEWAL(path)                                                                          \
     DUE(path.sent_ns), TIME(path.end_ns), TIME(path.gap_ns), TIME(path.seq), TIME(path.epoch), \
         NODE(path.deputy), FLAG(path.is_late)
@@ -93,7 +93,7 @@ static const struct field engine_fields[] = {
     SENT(beacons.previous),
     NUMBER(beacons.contents, 0),
     NUMBER(beacons.slot, 0),
-    FLAG(beacons.alone),
+    FLAG(beacons.was_alone),
     DUE(vers.vers_ns),
     DUE(vers.introduce_ns),
     FLAG(vers.introduce),
@@ -105,44 +105,44 @@ static const struct field engine_fields[] = {
     TIME(reported.recovers),
 
     RING(turn.ring),
-    RING(turn.before),
-    TIME(turn.head.heard_ns),
+    RING(turn.previous_ring),
+    TIME(turn.head.learned_ns),
     FLAG(turn.head.by_beacon),
-    FLAG(turn.head.lone),
-    FLAG(turn.head.in_time),
-    FLAG(turn.head.again),
+    FLAG(turn.head.is_lone),
+    FLAG(turn.head.was_read_promptly),
+    FLAG(turn.head.is_repeat),
     NODE(turn.head.follower),
     NUMBER(turn.head.contents, 0),
     VALUE(turn.head.value),
     NUMBER(turn.slot, 0),
     DUE(turn.pending_end_ns),
-    ENTRY(order.entry),
-    ENTRY(order.entry_before),
-    NODE(order.expected),
-    FLAG(order.is_certain),
-    TIME(order.expected_by_ns),
-    FLAG(order.lost_random_entry),
-    NUMBER(turn_lease.state, TURN_LEASE_RENEWING),
-    NUMBER(turn_lease.tag_slot, 0),
-    DUE(turn_lease.tag_end_ns),
-    DUE(turn_lease.pending_end_ns),
-    TIME(turn_lease.acked_ns),
-    TIME(turn_lease.sent_ns),
-    FLAG(turn_lease.is_late),
-    DUE(turn_lease.request_ack_ns),
-    DUE(turn_lease.awake_ns),
-    FLAG(turn_lease.is_awake),
-    FLAG(turn_lease.may_inherit),
-    FLAG(turn_lease.is_successor),
-    TIME(holdoff.joined_ns),
-    NODE(holdoff.last.who),
-    TIME(holdoff.last.heard_ns),
-    NODE(holdoff.before.who),
-    TIME(holdoff.before.heard_ns),
+    ENTRY(schedule.entry),
+    ENTRY(schedule.previous_entry),
+    NODE(schedule.expected),
+    FLAG(schedule.is_certain),
+    TIME(schedule.expected_by_ns),
+    FLAG(schedule.lost_random_entry),
+    NUMBER(own_turn.state, OWN_TURN_RENEWING),
+    NUMBER(own_turn.hold_slot, 0),
+    DUE(own_turn.hold_end_ns),
+    DUE(own_turn.pending_end_ns),
+    TIME(own_turn.acked_ns),
+    TIME(own_turn.sent_ns),
+    FLAG(own_turn.is_late),
+    DUE(own_turn.request_ack_ns),
+    DUE(own_turn.awake_ns),
+    FLAG(own_turn.is_awake),
+    FLAG(own_turn.may_inherit),
+    FLAG(own_turn.is_successor),
+    TIME(minimum_waits.joined_ns),
+    NODE(minimum_waits.last.who),
+    TIME(minimum_waits.last.received_ns),
+    NODE(minimum_waits.previous.who),
+    TIME(minimum_waits.previous.received_ns),
     DUE(handover.since_ns),
     NODE(handover.successor),
     DUE(hist.at_ns),
-    FLAG(hist.old),
+    FLAG(hist.is_after_merge),
     RING(hist.ring),
     VALUE(hist.value),
     PAST(hist.sent_ns),
@@ -370,7 +370,7 @@ static const struct field node_fields[] = {
     TIME(beacon_ns),
     TIME(vers_sent_ns),
     FLAG(is_early),
-    TIME(send_only_ns),
+    TIME(one_way_ns),
     NUMBER(params_number, 0),
     FLAG(is_away),
     PAST(hist_ns),
@@ -473,7 +473,7 @@ static uint64_t hash_names(uint64_t hash, const struct field *fields, size_t cou
 // This constant is XORed into the format hash to cancel the effect of renamed fields, so that
 // existing recordings stay readable. After a pure rename, adjust it to keep the hash unchanged. Do
 // not touch it when fields are added, removed or reordered.
-#define RENAME_CORRECTION UINT64_C(0xb2baf82b1e2a8c41)
+#define RENAME_CORRECTION UINT64_C(0xb45b52830b864268)
 
 uint64_t checkpoint_format_hash(void)
 {

@@ -32,7 +32,7 @@ static void handle_turn(struct engine *e, const struct message *m, struct effect
 void dispatch_new_params(struct engine *e, struct effects *fx)
 {
     beacon_recv_truncate_ring(e);
-    turn_lease_shorten(e);
+    own_turn_shorten(e);
     steady_params_changed(e);
     // Stop working on this node's shard, because other nodes may still use the old timing
     // parameters.
@@ -45,7 +45,7 @@ void dispatch_new_params(struct engine *e, struct effects *fx)
 static void handle_successor(struct engine *e, const struct message *m)
 {
     if (handover_received(e, m) && nodes_find(&e->nodes, m->node) == ring_at(&e->turn.ring, 1)) {
-        turn_lease_become_successor(e);
+        own_turn_become_successor(e);
     }
 }
 
@@ -69,7 +69,7 @@ static void handle_vers(struct engine *e, const struct message *m, struct effect
     }
     beacon_recv_note_follower(e, m);
     if (name_equal(m->follows, e->config.name)) {
-        turn_lease_superseded(e, fx);
+        own_turn_superseded(e, fx);
     }
     beacon_recv_note_vers(e, nodes_find(&e->nodes, m->node), fx);
     if (!name_is_none(m->successor)) {

@@ -20,7 +20,7 @@ int64_t engine_deadline_ns(const struct engine *e)
 
 int64_t engine_tagged_until_ns(const struct engine *e)
 {
-    return holds_tag(e) ? earlier(e->turn_lease.tag_end_ns, turn_lease_keepalive_end_ns(e)) : 0;
+    return holds_turn(e) ? earlier(e->own_turn.hold_end_ns, own_turn_keepalive_end_ns(e)) : 0;
 }
 
 int64_t engine_steady_until_ns(const struct engine *e)

@@ -95,8 +95,7 @@ static void schedule_response(struct engine *e)
     if (position < 0) {
         position = (int)e->turn.ring.count;
     }
-    int64_t at_ns =
-        e->now_ns + (e->turn_lease.state != TURN_LEASE_NONE ? 0 : stagger_ns(e, position));
+    int64_t at_ns = e->now_ns + (e->own_turn.state != OWN_TURN_IDLE ? 0 : stagger_ns(e, position));
     int64_t again_ns = e->vers.last_vers_ns + 2 * e->params.gap_ns;
     vers_schedule_params(e, later(at_ns, again_ns));
 }

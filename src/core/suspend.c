@@ -36,12 +36,12 @@ bool suspend_may_send(const struct engine *e)
 static void handle_late_timer(struct engine *e, struct effects *fx)
 {
     emit_note(fx, NOTE_SUSPENDED, NAME_NONE);
-    turn_lease_forget_pending(e, fx);
-    history_cancel(e);
+    own_turn_forget_pending(e, fx);
+    hist_send_cancel(e);
     vers_cancel_params(e);
     beacon_recv_cancel_timer(e);
     e->suspend.quiet_until_ns = e->suspend.backlog_until_ns = e->now_ns + e->params.gap_ns;
-    if (e->now_ns - e->suspend.armed_ns > 2 * cycle_max_ns(e)) {
+    if (e->now_ns - e->suspend.armed_ns > 2 * beacon_period_ns(e)) {
         vers_introduce_again(e);
     }
     join_after_suspend(e);

@@ -48,23 +48,23 @@ static const struct {
 
 TEST(d1_the_line, .loops = COUNT(places))
 {
-    struct delay_position line = {places[_i].position, places[_i].head_yields,
-                                  places[_i].python_in_order};
-    ck_d(delay_in_order(&params, &line), places[_i].d);
+    struct slot_position line = {places[_i].position, places[_i].head_yields,
+                                 places[_i].python_in_order};
+    ck_d(slot_times_scheduled_ns(&params, &line), places[_i].d);
 }
 
 TEST(d1_no_rounding_piles_up)
 {
     struct params odd = {.cycle_ns = 1000000007, .gap_ns = 100000999};
-    struct delay_position line = {.position = 1};
-    ck_assert_int_eq(delay_in_order(&odd, &line), 1000000007 + 150001498); // 1.5 gap
-    ck_assert_int_eq(delay_repeat_turn(&odd), 1000000007 + 270002697);     // 2.7 gap
+    struct slot_position line = {.position = 1};
+    ck_assert_int_eq(slot_times_scheduled_ns(&odd, &line), 1000000007 + 150001498); // 1.5 gap
+    ck_assert_int_eq(slot_times_head_ns(&odd), 1000000007 + 270002697);             // 2.7 gap
 }
 
 TEST(d1_the_longest_gap_does_not_overflow)
 {
     struct params longest = {.cycle_ns = 86400 * NS_PER_S, .gap_ns = 3600 * NS_PER_S};
-    ck_assert_int_eq(delay_repeat_turn(&longest), (86400 + 9720) * NS_PER_S);
+    ck_assert_int_eq(slot_times_head_ns(&longest), (86400 + 9720) * NS_PER_S);
 }
 
 // --- The others --------------------------------------------------------------------------------
@@ -73,30 +73,30 @@ CASE("The others");
 
 TEST(d1_the_last_resort)
 {
-    ck_d(delay_fallback(&params, 0, false), 2.4);
-    ck_d(delay_fallback(&params, 0, true), 2.4 + 5); // and one cycle
+    ck_d(slot_times_unscheduled_ns(&params, 0, false), 2.4);
+    ck_d(slot_times_unscheduled_ns(&params, 0, true), 2.4 + 5); // and one cycle
 }
 
 TEST(d1_the_sender_of_the_last_beacon)
 {
-    ck_d(delay_repeat_turn(&params), 2.7);
+    ck_d(slot_times_head_ns(&params), 2.7);
 }
 
 TEST(d1_not_ready)
 {
-    ck_d(delay_not_ready(&params, delay_repeat_turn(&params)), 2.7 + 4.6);
+    ck_d(slot_times_not_ready_ns(&params, slot_times_head_ns(&params)), 2.7 + 4.6);
 }
 
 TEST(e1_a_turn_is_late_between_the_times_of_places_0_and_1)
 {
-    ck_d(delay_missed_turn(&params, true), 0.25);
-    ck_d(delay_missed_turn(&params, false), 1);
+    ck_d(slot_times_missed_turn_ns(&params, true), 0.25);
+    ck_d(slot_times_missed_turn_ns(&params, false), 1);
 }
 
 TEST(d2_a_renewal_stands_two_slacks_before_the_tag_ends)
 {
     // -1, and slack = gap/20 + cycle/1000 = 0.11 s
-    ck_assert_int_eq(delay_renewal(&params), 8 * NS_PER_S - 220000000);
+    ck_assert_int_eq(slot_times_renewal_ns(&params), 8 * NS_PER_S - 220000000);
 }
 
 // --- Spread ------------------------------------------------------------------------------------
@@ -105,7 +105,7 @@ CASE("Spread");
 
 static int64_t last_resort(uint64_t spread)
 {
-    return delay_fallback(&params, spread, false);
+    return slot_times_unscheduled_ns(&params, spread, false);
 }
 
 static const struct {
@@ -132,26 +132,27 @@ CASE("What follows from the table");
 
 TEST(d1_whoever_stands_further_back_waits_longer, .loops = 4)
 {
-    struct delay_position line = {.head_yields = _i & 1, .python_in_order = _i & 2};
+    struct slot_position line = {.head_yields = _i & 1, .python_in_order = _i & 2};
     int64_t before_ns = 0;
     for (line.position = 0; line.position < 5; line.position++) {
-        int64_t delay_ns = delay_in_order(&params, &line);
+        int64_t delay_ns = slot_times_scheduled_ns(&params, &line);
         ck_assert_int_gt(delay_ns, before_ns);
         before_ns = delay_ns;
     }
-    ck_assert_int_gt(delay_fallback(&params, 0, false), before_ns);
-    ck_assert_int_gt(delay_repeat_turn(&params), delay_fallback(&params, 400000000, false));
-    struct delay_position first = {.position = 0};
-    ck_assert_int_ge(delay_not_ready(&params, delay_in_order(&params, &first)),
-                     delay_fallback(&params, 400000000, false) + 2 * params.gap_ns);
+    ck_assert_int_gt(slot_times_unscheduled_ns(&params, 0, false), before_ns);
+    ck_assert_int_gt(slot_times_head_ns(&params),
+                     slot_times_unscheduled_ns(&params, 400000000, false));
+    struct slot_position first = {.position = 0};
+    ck_assert_int_ge(slot_times_not_ready_ns(&params, slot_times_scheduled_ns(&params, &first)),
+                     slot_times_unscheduled_ns(&params, 400000000, false) + 2 * params.gap_ns);
 }
 
 // The head's beacon and that of the next may each come a gap earlier or later than another's.
 TEST(e1_no_latency_makes_a_turn_of_place_0_late_or_one_of_place_1_early, .loops = 2)
 {
-    struct delay_position line = {.position = 0, .head_yields = _i > 0, .python_in_order = _i == 0};
-    int64_t silence_ns = delay_missed_turn(&params, line.head_yields);
-    ck_assert_int_le(delay_in_order(&params, &line) + params.gap_ns, silence_ns);
+    struct slot_position line = {.position = 0, .head_yields = _i > 0, .python_in_order = _i == 0};
+    int64_t silence_ns = slot_times_missed_turn_ns(&params, line.head_yields);
+    ck_assert_int_le(slot_times_scheduled_ns(&params, &line) + params.gap_ns, silence_ns);
     line.position = 1;
-    ck_assert_int_ge(delay_in_order(&params, &line) - params.gap_ns, silence_ns);
+    ck_assert_int_ge(slot_times_scheduled_ns(&params, &line) - params.gap_ns, silence_ns);
 }

@@ -23,14 +23,14 @@ enum phase {
     PHASE_SILENT, // sends nothing ever again: it has stopped, or its name is taken (rule J5)
 };
 
-enum turn_lease_state {
-    TURN_LEASE_NONE,
+enum own_turn_state {
+    OWN_TURN_IDLE,
     // This node has announced its turn as leader, and waits one maximum network latency in case
     // another node has announced a turn too.
-    TURN_LEASE_PENDING,
-    TURN_LEASE_TAGGED, // it is this node's turn as leader
+    OWN_TURN_PENDING,
+    OWN_TURN_HOLDING, // it is this node's turn as leader
     // This node is the current leader and has already announced its next turn (rule D2).
-    TURN_LEASE_RENEWING,
+    OWN_TURN_RENEWING,
 };
 
 struct stored_value {
@@ -77,7 +77,7 @@ struct join {
 // A copy of a beacon (the message that starts a turn as leader) that this node has sent.
 struct sent_beacon {
     int64_t at_ns;
-    bool lone; // this node named no earlier leaders in the message
+    bool is_lone; // this node named no earlier leaders in the message
     struct stored_value value;
 };
 
@@ -91,7 +91,7 @@ struct own_beacons {
     uint64_t contents;
     uint64_t slot; // number of the turn as leader that this node announced last
     // This node knew of no other possible leader when it last announced itself as leader (rule D2).
-    bool alone;
+    bool was_alone;
 };
 
 // Tracks how many nodes use the current group parameters. If two nodes disagree on the parameters,
@@ -130,11 +130,11 @@ struct reported_events {
 // What this node knows about the current turn holder, whose id is the first entry in the list of
 // recent leaders.
 struct head {
-    int64_t heard_ns;
+    int64_t learned_ns;
     bool by_beacon; // the leader announced this turn itself; false if another node reported it
-    bool lone;      // the turn's announcement listed no earlier leaders (rule P1)
-    bool in_time;   // the announcement was read promptly, not queued during a suspend
-    bool again;     // the same node also held the previous turn
+    bool is_lone;   // the turn's announcement listed no earlier leaders (rule P1)
+    bool was_read_promptly; // the announcement was read promptly, not queued during a suspend
+    bool is_repeat;         // the same node also held the previous turn
     // The node that has announced that it replaces this leader before the leader's time is up
     // (rule W2).
     node_id follower;
@@ -146,7 +146,7 @@ struct turn {
     struct ring ring;
     // The list of recent leaders as it was before the current leader was added. It is restored if
     // that leader loses against a node that claimed leadership at the same time (rule F2).
-    struct ring before;
+    struct ring previous_ring;
     struct head head;
     uint64_t slot; // number of turns that this node has seen begin
     // When another node starts to lead: one maximum network latency after it announced its turn.
@@ -159,14 +159,15 @@ struct ring_entry {
     uint64_t turns_since;
     // This node saw `who` join the rotation. If false, `who` is a guess, and other nodes may guess
     // differently.
-    bool seen;
+    bool is_observed;
 };
 
 // State for choosing the next node that joins the leader rotation (rules E1, X1).
-struct election_order {
-    // The node that most recently joined the set of nodes that take turns as leader. `entry_before`
-    // is the previous value, restored if the current leader loses a conflict (rule F2).
-    struct ring_entry entry, entry_before;
+struct schedule {
+    // The node that most recently joined the set of nodes that take turns as leader.
+    // `previous_entry` is the previous value, restored if the current leader loses a conflict (rule
+    // F2).
+    struct ring_entry entry, previous_entry;
     node_id expected; // the node that joins the leader rotation next, or NODE_ABSENT
     bool is_certain;  // `expected` is based on observation, not on a guess
     int64_t expected_by_ns;
@@ -175,10 +176,10 @@ struct election_order {
     bool lost_random_entry;
 };
 
-struct turn_lease {
-    enum turn_lease_state state;
-    uint64_t tag_slot;
-    int64_t tag_end_ns, pending_end_ns;
+struct own_turn {
+    enum own_turn_state state;
+    uint64_t hold_slot;
+    int64_t hold_end_ns, pending_end_ns;
     int64_t acked_ns; // send time of the last acknowledged packet (rule J3)
     int64_t sent_ns;  // time of the last send that needs an acknowledgement (rule J6)
     bool is_late;     // the last acknowledgement took longer than the maximum latency (rule J6)
@@ -195,12 +196,12 @@ struct turn_lease {
 
 // The last two other nodes that announced a turn as leader, and when. This node must wait a minimum
 // time after them before it announces its own turn (rule W1).
-struct holdoff {
+struct minimum_waits {
     int64_t joined_ns; // when this node joined the group and began to listen
     struct {
         node_id who;
-        int64_t heard_ns;
-    } last, before;
+        int64_t received_ns;
+    } last, previous;
 };
 
 // State for replacing a turn holder early, because it has stopped or is gone (rule H2).
@@ -214,7 +215,7 @@ struct hist_schedule {
     int64_t at_ns;
     // Set after a network partition has healed. The message then carries `ring`, this side's list
     // of recent leaders from before the merge, instead of the current list (rule F3).
-    bool old;
+    bool is_after_merge;
     struct ring ring;
     struct stored_value value;
     int64_t sent_ns; // when this node, as leader, last sent the list of recent leaders
@@ -557,9 +558,9 @@ struct engine {
     PART(turn_events) struct reported_events reported;
 
     PART(beacon_recv) struct turn turn;
-    PART(minimum_waits) struct holdoff holdoff;
-    PART(schedule) struct election_order order;
-    PART(own_turn) struct turn_lease turn_lease;
+    PART(minimum_waits) struct minimum_waits minimum_waits;
+    PART(schedule) struct schedule schedule;
+    PART(own_turn) struct own_turn own_turn;
     PART(handover) struct handover handover;
     PART(hist_send) struct hist_schedule hist;
 

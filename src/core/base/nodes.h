@@ -99,7 +99,7 @@ struct node {
         int64_t beacon_ns, vers_sent_ns;
         bool is_early;
         // When the node last showed that it receives no messages, or 0 (rule F6).
-        int64_t send_only_ns;
+        int64_t one_way_ns;
     };
     PART(params_sync) struct {
         uint32_t

@@ -58,34 +58,33 @@ bool head_is_me(const struct engine *e)
     return ring_at(&e->turn.ring, 0) == SELF;
 }
 
-bool holds_tag(const struct engine *e)
+bool holds_turn(const struct engine *e)
 {
-    return e->turn_lease.state == TURN_LEASE_TAGGED || e->turn_lease.state == TURN_LEASE_RENEWING;
+    return e->own_turn.state == OWN_TURN_HOLDING || e->own_turn.state == OWN_TURN_RENEWING;
 }
 
 bool turn_is_pending(const struct engine *e)
 {
-    return e->turn_lease.state == TURN_LEASE_PENDING || e->turn_lease.state == TURN_LEASE_RENEWING;
+    return e->own_turn.state == OWN_TURN_PENDING || e->own_turn.state == OWN_TURN_RENEWING;
 }
 
 bool link_ack_is_outstanding(const struct engine *e)
 {
-    return e->config.lease_ns > 0 && e->turn_lease.acked_ns < e->turn_lease.sent_ns;
+    return e->config.lease_ns > 0 && e->own_turn.acked_ns < e->own_turn.sent_ns;
 }
 
 bool link_is_slow(const struct engine *e)
 {
-    bool is_late =
-        link_ack_is_outstanding(e) && e->now_ns - e->turn_lease.sent_ns > e->params.gap_ns;
-    return e->self.enabled && is_linked(e) && (is_late || e->turn_lease.is_late);
+    bool is_late = link_ack_is_outstanding(e) && e->now_ns - e->own_turn.sent_ns > e->params.gap_ns;
+    return e->self.enabled && is_linked(e) && (is_late || e->own_turn.is_late);
 }
 
 bool ack_is_stale(const struct engine *e)
 {
-    return e->config.lease_ns > 0 && e->now_ns - e->turn_lease.acked_ns >= e->config.lease_ns;
+    return e->config.lease_ns > 0 && e->now_ns - e->own_turn.acked_ns >= e->config.lease_ns;
 }
 
-int64_t cycle_max_ns(const struct engine *e)
+int64_t beacon_period_ns(const struct engine *e)
 {
     return e->params.cycle_ns + e->params.gap_ns * 5 / 2;
 }
@@ -95,7 +94,7 @@ int64_t collision_window_ns(const struct engine *e)
     return e->params.gap_ns * 17 / 8;
 }
 
-int64_t collision_holdoff_ns(const struct engine *e)
+int64_t collision_wait_ns(const struct engine *e)
 {
     return e->params.gap_ns * 9 / 4;
 }

@@ -30,7 +30,7 @@ bool head_is_me(const struct engine *e);
 // How many nodes use the current parameters (rule V1).
 enum params_usage current_params_usage(const struct engine *e);
 
-bool holds_tag(const struct engine *e);
+bool holds_turn(const struct engine *e);
 
 // Whether this node has announced a turn as leader (new or renewed; rule D2) and is still waiting
 // for competing announcements.
@@ -52,7 +52,7 @@ struct value head_value(const struct engine *e);
 
 // Returns the longest normal interval between two leadership announcements: one turn length plus
 // 2.5 times the maximum latency. By then every regular candidate should have announced itself.
-int64_t cycle_max_ns(const struct engine *e);
+int64_t beacon_period_ns(const struct engine *e);
 
 // Two leadership announcements count as simultaneous if they are less than this time apart: 2.125
 // times the maximum latency (rules F2, Y1). Twice the latency would suffice; the rest allows for
@@ -62,7 +62,7 @@ int64_t collision_window_ns(const struct engine *e);
 // Returns how long a node must wait, after another node has announced itself as leader, before it
 // may announce itself: 2.25 times the maximum latency (rule W1). Even with clock error, the two
 // announcements then do not count as simultaneous.
-int64_t collision_holdoff_ns(const struct engine *e);
+int64_t collision_wait_ns(const struct engine *e);
 
 // Returns the regular time from one leader's announcement to the next leader's, reduced a little
 // for clock error. An announcement that comes sooner counts as early (rule Y1).

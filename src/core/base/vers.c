@@ -170,7 +170,7 @@ void vers_introduce_if_unlisted(struct engine *e)
 
 void vers_introduce_to_lone_head(struct engine *e)
 {
-    bool is_in_order = e->order.expected == SELF || ring_find(&e->turn.ring, SELF) >= 0;
+    bool is_in_order = e->schedule.expected == SELF || ring_find(&e->turn.ring, SELF) >= 0;
     if (is_in_order && is_ready(e) && e->join.phase == PHASE_RUNNING) {
         vers_introduce_soon(e);
     }

@@ -6,7 +6,8 @@
 #include <assert.h>
 #include <string.h>
 
-void conflict_read_history(const struct engine *e, const struct message *m, struct received_turn *h)
+void collisions_read_history(const struct engine *e, const struct message *m,
+                             struct received_turn *h)
 {
     assert(m->history.count > 0);
     h->m = m;
@@ -21,7 +22,7 @@ void conflict_read_history(const struct engine *e, const struct message *m, stru
 
 static int64_t since_head_ns(const struct engine *e)
 {
-    return e->now_ns - e->turn.head.heard_ns;
+    return e->now_ns - e->turn.head.learned_ns;
 }
 
 // --- Which of two turn announcements wins (rule P1) ----------------------------------------------
@@ -95,7 +96,7 @@ static bool is_better(const struct engine *e, struct beacon beacon, const struct
 static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
                         const struct received_turn *h)
 {
-    struct beacon local = {stored_value(&sent->value), sent->lone, e->config.name};
+    struct beacon local = {stored_value(&sent->value), sent->is_lone, e->config.name};
     bool is_judged = is_lone_python(e, h) ||
                      collides(e, h, e->now_ns - sent->at_ns, h->before == SELF, on_schedule_ns(e));
     return is_judged && !has_refused_head(e, h) && is_better(e, local, h);
@@ -106,13 +107,13 @@ static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
 // losing the next one ends both. Leadership that began early, through a hand-over, always ends
 // (rule H2).
 static void decide_yield(const struct engine *e, const struct received_turn *h,
-                         struct conflict_result *result)
+                         struct turn_verdict *result)
 {
-    bool is_pending = turn_is_pending(e), is_tagged = holds_tag(e);
+    bool is_pending = turn_is_pending(e), is_tagged = holds_turn(e);
     bool keeps_last = (is_pending || is_tagged) && beats_other(e, &e->beacons.last, h);
     const struct sent_beacon *held = is_pending ? &e->beacons.previous : &e->beacons.last;
-    bool inherits = e->turn_lease.may_inherit;
-    bool is_in_time = is_tagged && !inherits && h->before == SELF && e->turn_lease.is_awake &&
+    bool inherits = e->own_turn.may_inherit;
+    bool is_in_time = is_tagged && !inherits && h->before == SELF && e->own_turn.is_awake &&
                       e->now_ns - held->at_ns >= on_schedule_ns(e);
     result->is_on_schedule = is_in_time && !is_pending;
     if (is_pending) {
@@ -161,7 +162,7 @@ static bool is_merge(const struct engine *e, const struct received_turn *h)
 static bool collides_with_head(const struct engine *e, const struct received_turn *h)
 {
     int64_t next_ns = head_is_me(e) ? on_schedule_ns(e) : e->params.cycle_ns - 2 * e->params.gap_ns;
-    bool is_judged = e->turn.head.in_time || h->history.count == 1;
+    bool is_judged = e->turn.head.was_read_promptly || h->history.count == 1;
     return is_judged && !has_refused_head(e, h) && e->turn.head.by_beacon &&
            e->handover.since_ns == NEVER &&
            collides(e, h, since_head_ns(e), h->before == e->turn.ring.ids[0], next_ns);
@@ -170,7 +171,7 @@ static bool collides_with_head(const struct engine *e, const struct received_tur
 static bool head_is_better(const struct engine *e, const struct received_turn *h)
 {
     node_id id = e->turn.ring.ids[0];
-    struct beacon head = {head_value(e), e->turn.head.lone, nodes_name(&e->nodes, id)};
+    struct beacon head = {head_value(e), e->turn.head.is_lone, nodes_name(&e->nodes, id)};
     // Normally a leader that names earlier leaders beats one that does not. Skip that criterion if
     // either leader is known only from a third node's report, because its own list is then unknown.
     bool is_indirect = !h->by_beacon || !e->turn.head.by_beacon;
@@ -185,7 +186,7 @@ static bool head_is_better(const struct engine *e, const struct received_turn *h
 // leadership loses against the current leader. The leader then tells that peer who leads.
 static bool is_worse_python(const struct engine *e, const struct received_turn *h)
 {
-    return is_lone_python(e, h) && since_head_ns(e) <= cycle_max_ns(e) && head_is_better(e, h);
+    return is_lone_python(e, h) && since_head_ns(e) <= beacon_period_ns(e) && head_is_better(e, h);
 }
 
 // Whether to ignore a leadership announcement from a node that is unable to lead (rule F1). Such an
@@ -195,7 +196,7 @@ static bool is_ignored(const struct engine *e, const struct received_turn *h)
 {
     bool follows = h->before == e->turn.ring.ids[0] && !turn_is_pending(e);
     return value_is_null(h->m->value) && !value_is_null(head_value(e)) && !follows &&
-           since_head_ns(e) <= cycle_max_ns(e);
+           since_head_ns(e) <= beacon_period_ns(e);
 }
 
 // Whether the sender has announced itself as leader again sooner than usual. A node does that if it
@@ -216,9 +217,10 @@ static bool is_send_only(const struct engine *e, const struct received_turn *h)
     const struct node *node = nodes_get(&e->nodes, h->sender);
     int64_t vers_sent_ns = node->vers_sent_ns, heard_ns = node->beacon_ns;
     bool is_indirect = vers_sent_ns <= heard_ns - 2 * e->params.gap_ns &&
-                       vers_sent_ns > heard_ns - cycle_max_ns(e) &&
-                       vers_sent_ns > node->joined_ns && vers_sent_ns >= e->holdoff.joined_ns &&
-                       (e->config.lease_ns == 0 || e->turn_lease.acked_ns >= vers_sent_ns);
+                       vers_sent_ns > heard_ns - beacon_period_ns(e) &&
+                       vers_sent_ns > node->joined_ns &&
+                       vers_sent_ns >= e->minimum_waits.joined_ns &&
+                       (e->config.lease_ns == 0 || e->own_turn.acked_ns >= vers_sent_ns);
     bool is_repeated = e->now_ns - heard_ns < e->params.gap_ns;
     return is_ready(e) && h->history.count == 1 && node->is_early && is_indirect && !is_repeated;
 }
@@ -231,49 +233,50 @@ static bool is_still_send_only(const struct engine *e, const struct received_tur
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
     int64_t waited_ns = e->params.cycle_ns + e->params.gap_ns;
-    return node->send_only_ns != 0 && h->history.count == 1 &&
-           e->now_ns - node->send_only_ns < waited_ns;
+    return node->one_way_ns != 0 && h->history.count == 1 &&
+           e->now_ns - node->one_way_ns < waited_ns;
 }
 
-static enum conflict_type classify_new_sender(const struct engine *e, const struct received_turn *h,
-                                              struct conflict_result *result)
+static enum turn_verdict_type classify_new_sender(const struct engine *e,
+                                                  const struct received_turn *h,
+                                                  struct turn_verdict *result)
 {
     result->is_merge = is_merge(e, h);
     if (is_ignored(e, h)) {
         result->is_merge = false;
-        return CONFLICT_NO_VALUE;
+        return BEACON_NO_VALUE;
     }
     if (is_worse_python(e, h) && !result->yields) {
-        return CONFLICT_COLLISION_WON;
+        return BEACON_LOSES_COLLISION;
     }
     if (collides_with_head(e, h)) {
         if (!head_is_better(e, h)) {
-            return CONFLICT_COLLISION_LOST;
+            return BEACON_WINS_COLLISION;
         }
         if (!head_is_me(e) || !result->yields) {
-            return CONFLICT_COLLISION_WON;
+            return BEACON_LOSES_COLLISION;
         }
     }
-    return result->is_merge ? CONFLICT_MERGE : CONFLICT_NEXT_TURN;
+    return result->is_merge ? BEACON_MERGE : BEACON_NEXT_TURN;
 }
 
-struct conflict_result conflict_classify_beacon(const struct engine *e,
-                                                const struct received_turn *h)
+struct turn_verdict collisions_classify_beacon(const struct engine *e,
+                                               const struct received_turn *h)
 {
-    struct conflict_result result = {0};
+    struct turn_verdict result = {0};
     bool is_head = h->sender == e->turn.ring.ids[0];
     if (is_still_send_only(e, h)) {
-        result.type = CONFLICT_SEND_ONLY;
+        result.type = BEACON_ONE_WAY;
         return result;
     }
     if (is_head && is_duplicate(e, h)) {
-        result.type = CONFLICT_DUPLICATE;
+        result.type = BEACON_DUPLICATE;
         return result;
     }
     result.is_early = is_early(e, h);
     result.becomes_send_only = result.is_early && is_send_only(e, h);
     if (result.becomes_send_only) {
-        result.type = CONFLICT_SEND_ONLY;
+        result.type = BEACON_ONE_WAY;
         return result;
     }
     if (!value_is_null(h->m->value)) {
@@ -283,12 +286,12 @@ struct conflict_result conflict_classify_beacon(const struct engine *e,
         result.type = classify_new_sender(e, h, &result);
         // If another node has won the election, withdraw this node's own pending announcement. This
         // applies even if neither node is able to lead.
-        bool is_moved = result.type == CONFLICT_NEXT_TURN || result.type == CONFLICT_MERGE ||
-                        result.type == CONFLICT_COLLISION_LOST;
+        bool is_moved = result.type == BEACON_NEXT_TURN || result.type == BEACON_MERGE ||
+                        result.type == BEACON_WINS_COLLISION;
         result.yields |= is_moved && turn_is_pending(e);
         return result;
     }
-    result.type = CONFLICT_REPEAT_TURN;
+    result.type = BEACON_REPEAT_TURN;
     return result;
 }
 
@@ -296,21 +299,21 @@ struct conflict_result conflict_classify_beacon(const struct engine *e,
 // whose announcement never arrived here (rule F5).
 static bool reveals_lost_collision(const struct engine *e, const struct received_turn *h)
 {
-    bool follows_the_same =
-        h->before == ring_at(&e->turn.ring, 1) && (h->before != NODE_ABSENT || !e->turn.head.again);
+    bool follows_the_same = h->before == ring_at(&e->turn.ring, 1) &&
+                            (h->before != NODE_ABSENT || !e->turn.head.is_repeat);
     return turn_is_pending(e) && head_is_me(e) && follows_the_same && !head_is_better(e, h);
 }
 
-struct conflict_result conflict_classify_hist(const struct engine *e, const struct received_turn *h)
+struct turn_verdict collisions_classify_hist(const struct engine *e, const struct received_turn *h)
 {
-    struct conflict_result result = {.type = CONFLICT_HIST};
+    struct turn_verdict result = {.type = HIST_IGNORED};
     if (h->sender == e->turn.ring.ids[0]) {
         return result;
     }
     result.is_merge = is_merge(e, h);
     result.yields = reveals_lost_collision(e, h);
-    if (since_head_ns(e) > cycle_max_ns(e) || result.yields) {
-        result.type = CONFLICT_HIST_ADOPTED;
+    if (since_head_ns(e) > beacon_period_ns(e) || result.yields) {
+        result.type = HIST_ADOPTED;
     }
     return result;
 }

@@ -16,27 +16,27 @@ struct received_turn {
     struct ring history;
 };
 
-// What a received message means for the current turn. All types except CONFLICT_HIST are logged.
-enum conflict_type {
-    CONFLICT_DUPLICATE,   // a duplicate of the current leader's announcement (rule F4)
-    CONFLICT_REPEAT_TURN, // the current leader leads for another turn (rule F4)
-    CONFLICT_NEXT_TURN, // the next turn, possibly after turns that this node missed (rules F1, F3)
-    CONFLICT_MERGE,     // a turn from another partition (rules F1, F3)
+// What a received message means for the current turn. All types except HIST_IGNORED are logged.
+enum turn_verdict_type {
+    BEACON_DUPLICATE,   // a duplicate of the current leader's announcement (rule F4)
+    BEACON_REPEAT_TURN, // the current leader leads for another turn (rule F4)
+    BEACON_NEXT_TURN,   // the next turn, possibly after turns that this node missed (rules F1, F3)
+    BEACON_MERGE,       // a turn from another partition (rules F1, F3)
     // Two nodes announced a turn at the same time, and the current leader wins (rule F2).
-    CONFLICT_COLLISION_WON,
+    BEACON_LOSES_COLLISION,
     // Two nodes announced a turn at the same time, and the sender of this message wins (rule F2).
-    CONFLICT_COLLISION_LOST,
+    BEACON_WINS_COLLISION,
     // Ignored: the sender is unable to lead, and is not next in line (rule F1).
-    CONFLICT_NO_VALUE,
-    CONFLICT_SEND_ONLY, // ignored: the sender cannot receive (rule F6)
-    CONFLICT_HIST,      // a third node's report of who leads is redundant or outdated (rule F5)
+    BEACON_NO_VALUE,
+    BEACON_ONE_WAY, // ignored: the sender cannot receive (rule F6)
+    HIST_IGNORED,   // a third node's report of who leads is redundant or outdated (rule F5)
     // A peer reports a different leader, and this node accepts the report: either it has seen no
     // new leader for a long time, or the reported leader beats this node (rule F5).
-    CONFLICT_HIST_ADOPTED,
+    HIST_ADOPTED,
 };
 
-struct conflict_result {
-    enum conflict_type type;
+struct turn_verdict {
+    enum turn_verdict_type type;
     bool yields; // this node gives up its turn (rule Y1)
     // This node must stop leading now, but may lead again in the next turn, which it has already
     // announced (rule Y1).
@@ -52,15 +52,14 @@ struct conflict_result {
 };
 
 // Converts the names in `m` to node ids in `h`, which keeps a pointer to `m`.
-void conflict_read_history(const struct engine *e, const struct message *m,
-                           struct received_turn *h);
+void collisions_read_history(const struct engine *e, const struct message *m,
+                             struct received_turn *h);
 
 // These functions decide how a received message about who leads affects the current leader. The
 // first handles a leader's own announcement, the second a third node's report. The local list of
 // recent leaders must not be empty.
-struct conflict_result conflict_classify_beacon(const struct engine *e,
-                                                const struct received_turn *h);
-struct conflict_result conflict_classify_hist(const struct engine *e,
-                                              const struct received_turn *h);
+struct turn_verdict collisions_classify_beacon(const struct engine *e,
+                                               const struct received_turn *h);
+struct turn_verdict collisions_classify_hist(const struct engine *e, const struct received_turn *h);
 
 #endif

@@ -75,15 +75,15 @@ bool handover_received(struct engine *e, const struct message *m)
 bool handover_may_go_to(const struct engine *e, struct name successor)
 {
     node_id id = nodes_find(&e->nodes, successor);
-    return holds_tag(e) && id != NODE_UNKNOWN && id != SELF && nodes_get(&e->nodes, id)->heard &&
-           order_can_lead(e, id);
+    return holds_turn(e) && id != NODE_UNKNOWN && id != SELF && nodes_get(&e->nodes, id)->heard &&
+           schedule_is_eligible(e, id);
 }
 
 // Returns the node that should lead after this one, or NAME_NONE. Peers that run the Python
 // implementation are never chosen, because they ignore hand-over messages.
 struct name handover_successor(const struct engine *e)
 {
-    node_id id = holds_tag(e) ? order_first(e) : NODE_ABSENT;
+    node_id id = holds_turn(e) ? schedule_first(e) : NODE_ABSENT;
     bool is_actord = id != NODE_ABSENT && nodes_get(&e->nodes, id)->is_actord;
     return is_actord ? nodes_name(&e->nodes, id) : NAME_NONE;
 }
@@ -93,7 +93,7 @@ struct name handover_successor(const struct engine *e)
 bool handover_may_inherit(const struct engine *e)
 {
     return e->turn.ring.count > 0 && !head_is_me(e) && e->turn.head.by_beacon &&
-           e->turn.head.in_time && holdoff_only_head_sent(e);
+           e->turn.head.was_read_promptly && minimum_waits_only_head_sent(e);
 }
 
 // Returns the earliest time at which any node may announce that it replaces the leader. That is at
@@ -101,7 +101,7 @@ bool handover_may_inherit(const struct engine *e)
 // in the wrong order.
 static int64_t first_due_ns(const struct engine *e)
 {
-    int64_t delivered_ns = e->turn.head.heard_ns + e->params.gap_ns;
+    int64_t delivered_ns = e->turn.head.learned_ns + e->params.gap_ns;
     return e->handover.since_ns > delivered_ns ? e->handover.since_ns : delivered_ns;
 }
 
@@ -111,9 +111,9 @@ static int64_t first_due_ns(const struct engine *e)
 static bool is_too_late(const struct engine *e)
 {
     const struct node *head = nodes_get(&e->nodes, e->turn.ring.ids[0]);
-    int64_t latest_ns = e->turn.head.heard_ns + on_schedule_ns(e) - 2 * e->params.gap_ns -
+    int64_t latest_ns = e->turn.head.learned_ns + on_schedule_ns(e) - 2 * e->params.gap_ns -
                         params_slack_ns(&e->params);
-    return !head->is_actord && (!e->turn.head.in_time || first_due_ns(e) >= latest_ns);
+    return !head->is_actord && (!e->turn.head.was_read_promptly || first_due_ns(e) >= latest_ns);
 }
 
 // Returns when this node replaces a leader that has stopped or is gone, or NEVER (rule H2). The
@@ -125,7 +125,7 @@ int64_t handover_due_ns(const struct engine *e, uint64_t spread)
         return NEVER;
     }
     int positions;
-    int position = order_handover_position(e, &positions);
+    int position = schedule_handover_position(e, &positions);
     if (position >= 0) {
         return first_due_ns(e) + position_delay_ns(e, position);
     }

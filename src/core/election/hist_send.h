@@ -8,23 +8,23 @@
 
 #include "core/base/engine_state.h"
 
-void history_init(struct engine *e);
+void hist_send_init(struct engine *e);
 
 // Schedules a message that tells a joining node the list of recent leaders (rule J1). `position`,
 // this node's place in that list, sets the delay.
-void history_schedule_for_newcomer(struct engine *e, int position);
+void hist_send_schedule_for_newcomer(struct engine *e, int position);
 
-void history_schedule_after_merge(struct engine *e, const struct ring *ring,
-                                  const struct stored_value *value);
-void history_send_now(struct engine *e, struct effects *fx);
+void hist_send_schedule_after_merge(struct engine *e, const struct ring *ring,
+                                    const struct stored_value *value);
+void hist_send_now(struct engine *e, struct effects *fx);
 
 // Notes that another node has broadcast the list of recent leaders, which may make this node's
 // scheduled broadcast of it unnecessary.
-void history_received(struct engine *e, const struct message *m);
+void hist_send_note_received(struct engine *e, const struct message *m);
 
-void history_cancel(struct engine *e);
+void hist_send_cancel(struct engine *e);
 
 // Broadcasts the list of recent leaders if that is scheduled and due.
-void history_send_due(struct engine *e, struct effects *fx);
+void hist_send_due(struct engine *e, struct effects *fx);
 
 #endif

@@ -7,16 +7,16 @@
 
 #include "collisions.h"
 
-void holdoff_init(struct engine *e);
+void minimum_waits_init(struct engine *e);
 
 // Notes that this node has joined and starts listening before it sends (rule J1).
-void holdoff_start(struct engine *e);
+void minimum_waits_start(struct engine *e);
 
-void holdoff_note_beacon(struct engine *e, const struct received_turn *h);
+void minimum_waits_note_beacon(struct engine *e, const struct received_turn *h);
 
 // Whether the current leader is uncontested: no other node has claimed leadership after it, or
 // within twice the maximum latency before it (rule H2).
-bool holdoff_only_head_sent(const struct engine *e);
-int64_t holdoff_end_ns(const struct engine *e);
+bool minimum_waits_only_head_sent(const struct engine *e);
+int64_t minimum_waits_end_ns(const struct engine *e);
 
 #endif

@@ -12,23 +12,23 @@ enum { PYTHON_WAITS_RINGS = 4 };
 // All later candidates send at about the same time.
 enum { ORDER_POSITIONS = 5 };
 
-void order_init(struct engine *e)
+void schedule_init(struct engine *e)
 {
-    e->order.expected = NODE_ABSENT;
+    e->schedule.expected = NODE_ABSENT;
 }
 
-bool order_can_lead(const struct engine *e, node_id id)
+bool schedule_is_eligible(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
     return id == SELF
                ? is_ready(e)
-               : node->ready != READY_NO && !is_out_of_rotation(node) && node->send_only_ns == 0;
+               : node->ready != READY_NO && !is_out_of_rotation(node) && node->one_way_ns == 0;
 }
 
 static bool ring_has_leader(const struct engine *e)
 {
     for (uint32_t i = 0; i < e->turn.ring.count; i++) {
-        if (order_can_lead(e, e->turn.ring.ids[i])) {
+        if (schedule_is_eligible(e, e->turn.ring.ids[i])) {
             return true;
         }
     }
@@ -45,7 +45,7 @@ static bool ring_is_full(const struct engine *e)
 static bool is_candidate(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
-    if (node->known_slot >= e->turn.slot || !order_can_lead(e, id) ||
+    if (node->known_slot >= e->turn.slot || !schedule_is_eligible(e, id) ||
         ring_find(&e->turn.ring, id) >= 0) {
         return false;
     }
@@ -65,7 +65,7 @@ static bool is_candidate(const struct engine *e, node_id id)
 static node_id candidate_after_entry(const struct engine *e, uint64_t skip)
 {
     uint32_t count = e->nodes.count;
-    uint32_t start = nodes_sorted_position(&e->nodes, e->order.entry.who);
+    uint32_t start = nodes_sorted_position(&e->nodes, e->schedule.entry.who);
     uint64_t found = 0;
     for (uint32_t step = 1; step <= count; step++) {
         node_id id = e->nodes.order[(start + step) % count];
@@ -94,7 +94,8 @@ static bool python_in_order(const struct engine *e)
             return true;
         }
     }
-    return e->order.expected != NODE_ABSENT && !nodes_get(&e->nodes, e->order.expected)->is_actord;
+    return e->schedule.expected != NODE_ABSENT &&
+           !nodes_get(&e->nodes, e->schedule.expected)->is_actord;
 }
 
 // Decides at random whether this node now joins the nodes that take turns as leader, as the Python
@@ -117,7 +118,7 @@ static bool wins_random_entry(const struct engine *e)
 // its limit, one node may join per full round, and the result is negative until the round is over.
 static int64_t turns_open(const struct engine *e)
 {
-    int64_t turns = (int64_t)e->order.entry.turns_since;
+    int64_t turns = (int64_t)e->schedule.entry.turns_since;
     return ring_is_full(e) ? turns - params_ring_size(&e->params) : turns;
 }
 
@@ -126,47 +127,47 @@ static node_id find_expected(struct engine *e)
     int64_t turns = turns_open(e);
     bool full = ring_is_full(e);
 
-    e->order.lost_random_entry = false;
+    e->schedule.lost_random_entry = false;
     if (turns < 0) {
         return NODE_ABSENT;
     }
     node_id id = candidate_after_entry(e, (uint64_t)turns);
     if (id == SELF && full && python_in_order(e) && is_only_candidate(e, SELF)) {
-        e->order.lost_random_entry = !wins_random_entry(e);
+        e->schedule.lost_random_entry = !wins_random_entry(e);
     }
     return id;
 }
 
-void order_note_entry(struct engine *e, node_id id, bool was_on_ring)
+void schedule_note_entry(struct engine *e, node_id id, bool was_on_ring)
 {
     if (was_on_ring) {
-        e->order.entry.turns_since++;
+        e->schedule.entry.turns_since++;
     } else {
-        e->order.entry = (struct ring_entry){id, 0, true};
+        e->schedule.entry = (struct ring_entry){id, 0, true};
     }
 }
 
-void order_assume_entry(struct engine *e, node_id id)
+void schedule_assume_entry(struct engine *e, node_id id)
 {
-    e->order.entry = e->order.entry_before = (struct ring_entry){id, 0, false};
+    e->schedule.entry = e->schedule.previous_entry = (struct ring_entry){id, 0, false};
 }
 
-void order_save_entry(struct engine *e)
+void schedule_save_entry(struct engine *e)
 {
-    e->order.entry_before = e->order.entry;
+    e->schedule.previous_entry = e->schedule.entry;
 }
 
-void order_restore_entry(struct engine *e)
+void schedule_restore_entry(struct engine *e)
 {
-    e->order.entry = e->order.entry_before;
+    e->schedule.entry = e->schedule.previous_entry;
 }
 
-void order_missed_turns(struct engine *e)
+void schedule_missed_turns(struct engine *e)
 {
-    e->order.is_certain = false;
+    e->schedule.is_certain = false;
 }
 
-void order_note_message(struct engine *e, node_id id, bool is_new)
+void schedule_note_message(struct engine *e, node_id id, bool is_new)
 {
     struct node *node = nodes_get(&e->nodes, id);
     if (is_new) {
@@ -175,49 +176,50 @@ void order_note_message(struct engine *e, node_id id, bool is_new)
     node->missed = 0;
 }
 
-void order_self_sent(struct engine *e)
+void schedule_self_sent(struct engine *e)
 {
     nodes_get(&e->nodes, SELF)->missed = 0;
 }
 
-void order_self_joined(struct engine *e, uint64_t slot)
+void schedule_self_joined(struct engine *e, uint64_t slot)
 {
     nodes_get(&e->nodes, SELF)->known_slot = slot;
 }
 
-void order_expect_nobody(struct engine *e)
+void schedule_expect_nobody(struct engine *e)
 {
-    e->order.expected = NODE_ABSENT;
+    e->schedule.expected = NODE_ABSENT;
 }
 
 // Skips an unresponsive node in the queue of nodes that wait to join the ring, by treating it as if
 // it had joined (rule E1). All nodes then agree on who is next.
 static void skip_silent(struct engine *e, node_id silent)
 {
-    bool entered_now = e->order.entry.turns_since == 0;
+    bool entered_now = e->schedule.entry.turns_since == 0;
     if (!entered_now) {
-        e->order.entry.who = silent;
-        e->order.entry.turns_since = ring_is_full(e) ? (uint64_t)params_ring_size(&e->params) : 0;
+        e->schedule.entry.who = silent;
+        e->schedule.entry.turns_since =
+            ring_is_full(e) ? (uint64_t)params_ring_size(&e->params) : 0;
     }
 }
 
 // Counts a failure of the expected next leader to announce itself. For a peer that runs the Python
 // implementation, the count is reset at the limit, so that the peer is scheduled again later
 // (rule X1). Otherwise it would never lead, because actord nodes announce themselves sooner.
-node_id order_count_miss(struct engine *e)
+node_id schedule_count_miss(struct engine *e)
 {
-    if (!e->order.is_certain || e->order.expected == NODE_ABSENT ||
-        e->order.expected == e->turn.ring.ids[0] || e->now_ns < e->order.expected_by_ns) {
+    if (!e->schedule.is_certain || e->schedule.expected == NODE_ABSENT ||
+        e->schedule.expected == e->turn.ring.ids[0] || e->now_ns < e->schedule.expected_by_ns) {
         return NODE_ABSENT;
     }
-    struct node *silent = nodes_get(&e->nodes, e->order.expected);
+    struct node *silent = nodes_get(&e->nodes, e->schedule.expected);
     if (silent->missed < MISSES_MAX && ++silent->missed == MISSES_MAX) {
-        skip_silent(e, e->order.expected);
+        skip_silent(e, e->schedule.expected);
         if (!silent->is_actord) {
             silent->sent_slot = e->turn.slot;
             silent->missed = 0;
         }
-        return e->order.expected;
+        return e->schedule.expected;
     }
     return NODE_ABSENT;
 }
@@ -227,11 +229,11 @@ node_id order_count_miss(struct engine *e)
 static bool two_live_on_ring(const struct engine *e)
 {
     int live = 0;
-    if (!order_can_lead(e, e->turn.ring.ids[0])) {
+    if (!schedule_is_eligible(e, e->turn.ring.ids[0])) {
         return false;
     }
     for (uint32_t i = 0; i < e->turn.ring.count; i++) {
-        live += order_can_lead(e, e->turn.ring.ids[i]);
+        live += schedule_is_eligible(e, e->turn.ring.ids[i]);
     }
     return live >= 2;
 }
@@ -252,7 +254,7 @@ static int count_behind_expected(const struct engine *e)
 
 static bool expects_leader(const struct engine *e)
 {
-    return e->order.expected != NODE_ABSENT && order_can_lead(e, e->order.expected);
+    return e->schedule.expected != NODE_ABSENT && schedule_is_eligible(e, e->schedule.expected);
 }
 
 // Counts the candidates for next leader that come before `id`; all of them if `id` is not a recent
@@ -265,7 +267,7 @@ static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
     *is_on_ring = false;
     for (uint32_t i = e->turn.ring.count; i-- > 1 && !*is_on_ring;) {
         *is_on_ring = e->turn.ring.ids[i] == id;
-        position += !*is_on_ring && (order_can_lead(e, e->turn.ring.ids[i]) || !led);
+        position += !*is_on_ring && (schedule_is_eligible(e, e->turn.ring.ids[i]) || !led);
     }
     return position;
 }
@@ -275,8 +277,8 @@ static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
 // further nodes that wait to join then count as candidates too.
 static int position_in_order(const struct engine *e, bool last_turn)
 {
-    if (e->order.expected == SELF) {
-        return e->order.lost_random_entry ? -1 : 0;
+    if (e->schedule.expected == SELF) {
+        return e->schedule.lost_random_entry ? -1 : 0;
     }
     bool is_on_ring;
     int position = count_ahead(e, SELF, &is_on_ring);
@@ -284,13 +286,13 @@ static int position_in_order(const struct engine *e, bool last_turn)
     return is_on_ring || (last_turn && behind >= 0) ? position + behind : -1;
 }
 
-node_id order_first(const struct engine *e)
+node_id schedule_first(const struct engine *e)
 {
     if (expects_leader(e)) {
-        return e->order.expected;
+        return e->schedule.expected;
     }
     for (uint32_t i = e->turn.ring.count; i-- > 1;) {
-        if (order_can_lead(e, e->turn.ring.ids[i])) {
+        if (schedule_is_eligible(e, e->turn.ring.ids[i])) {
             return e->turn.ring.ids[i];
         }
     }
@@ -301,7 +303,7 @@ static int count_ring_positions(const struct engine *e)
 {
     int positions = expects_leader(e);
     for (uint32_t i = 1; i < e->turn.ring.count; i++) {
-        positions += order_can_lead(e, e->turn.ring.ids[i]);
+        positions += schedule_is_eligible(e, e->turn.ring.ids[i]);
     }
     return positions;
 }
@@ -311,16 +313,16 @@ static int count_ring_positions(const struct engine *e)
 static bool successor_is_ahead(const struct engine *e, int position)
 {
     bool is_on_ring;
-    return e->handover.successor == e->order.expected ||
+    return e->handover.successor == e->schedule.expected ||
            (count_ahead(e, e->handover.successor, &is_on_ring) < position && is_on_ring);
 }
 
 // Returns this node's place among the candidates for replacing the leader early, or -1. The
 // leader's chosen successor gets place 0. Nodes that are unable to lead get no place.
-int order_handover_position(const struct engine *e, int *positions)
+int schedule_handover_position(const struct engine *e, int *positions)
 {
     node_id successor = e->handover.successor;
-    bool has_successor = successor != NODE_ABSENT && order_can_lead(e, successor);
+    bool has_successor = successor != NODE_ABSENT && schedule_is_eligible(e, successor);
     // The candidates also include the first few nodes that wait to join the ring.
     *positions = count_ring_positions(e) + has_successor + ORDER_POSITIONS - 1;
     if (has_successor && successor == SELF) {
@@ -334,20 +336,21 @@ int order_handover_position(const struct engine *e, int *positions)
 // (rule D2).
 static bool is_renewing(const struct engine *e)
 {
-    return e->beacons.alone && e->beacons.slot == e->turn.slot;
+    return e->beacons.was_alone && e->beacons.slot == e->turn.slot;
 }
 
 static int64_t silence_ns(const struct engine *e)
 {
-    return delay_missed_turn(&e->params, nodes_get(&e->nodes, e->turn.ring.ids[0])->is_actord);
+    return slot_times_missed_turn_ns(&e->params,
+                                     nodes_get(&e->nodes, e->turn.ring.ids[0])->is_actord);
 }
 
-void order_begin_turn(struct engine *e)
+void schedule_begin_turn(struct engine *e)
 {
     nodes_get(&e->nodes, e->turn.ring.ids[0])->sent_slot = e->turn.slot;
-    e->order.expected = find_expected(e);
-    e->order.expected_by_ns = e->now_ns + silence_ns(e);
-    e->order.is_certain = e->order.entry.seen;
+    e->schedule.expected = find_expected(e);
+    e->schedule.expected_by_ns = e->now_ns + silence_ns(e);
+    e->schedule.is_certain = e->schedule.entry.is_observed;
 }
 
 static int64_t delay_by_position(const struct engine *e, uint64_t spread)
@@ -355,26 +358,26 @@ static int64_t delay_by_position(const struct engine *e, uint64_t spread)
     bool ring_is_alive = two_live_on_ring(e);
     int position = position_in_order(e, !ring_is_alive);
     if (position < 0) {
-        return delay_fallback(&e->params, spread, ring_is_alive);
+        return slot_times_unscheduled_ns(&e->params, spread, ring_is_alive);
     }
-    struct delay_position order = {
+    struct slot_position order = {
         .position = (uint32_t)position,
         .head_yields = nodes_get(&e->nodes, e->turn.ring.ids[0])->is_actord && is_ready(e),
         .python_in_order = python_in_order(e),
     };
-    return delay_in_order(&e->params, &order);
+    return slot_times_scheduled_ns(&e->params, &order);
 }
 
-int64_t order_delay_ns(const struct engine *e, uint64_t spread)
+int64_t schedule_delay_ns(const struct engine *e, uint64_t spread)
 {
     const struct params *params = &e->params;
 
     if (!is_ready(e) && ring_has_leader(e)) {
-        return delay_not_ready(params, delay_fallback(params, spread, true));
+        return slot_times_not_ready_ns(params, slot_times_unscheduled_ns(params, spread, true));
     }
     if (head_is_me(e) && is_ready(e)) {
-        return is_renewing(e) ? delay_renewal(params) : delay_repeat_turn(params);
+        return is_renewing(e) ? slot_times_renewal_ns(params) : slot_times_head_ns(params);
     }
-    int64_t delay_ns = head_is_me(e) ? delay_repeat_turn(params) : delay_by_position(e, spread);
-    return is_ready(e) ? delay_ns : delay_not_ready(params, delay_ns);
+    int64_t delay_ns = head_is_me(e) ? slot_times_head_ns(params) : delay_by_position(e, spread);
+    return is_ready(e) ? delay_ns : slot_times_not_ready_ns(params, delay_ns);
 }

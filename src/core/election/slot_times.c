@@ -36,7 +36,7 @@ static int64_t spread_over(const struct params *params, int64_t thousandths, uin
     return (int64_t)(spread % (uint64_t)(params->gap_ns / 1000 * thousandths + 1));
 }
 
-int64_t delay_in_order(const struct params *params, const struct delay_position *order)
+int64_t slot_times_scheduled_ns(const struct params *params, const struct slot_position *order)
 {
     if (order->position == 0) {
         return after_cycle(params, order->head_yields ? ON_SCHEDULE : 0);
@@ -46,28 +46,28 @@ int64_t delay_in_order(const struct params *params, const struct delay_position 
                        order->python_in_order ? mixed_offsets[position] : offsets[position]);
 }
 
-int64_t delay_fallback(const struct params *params, uint64_t spread, bool ring_is_alive)
+int64_t slot_times_unscheduled_ns(const struct params *params, uint64_t spread, bool ring_is_alive)
 {
     return after_cycle(params, FALLBACK) + spread_over(params, FALLBACK_SPREAD, spread) +
            (ring_is_alive ? params->cycle_ns : 0);
 }
 
-int64_t delay_repeat_turn(const struct params *params)
+int64_t slot_times_head_ns(const struct params *params)
 {
     return after_cycle(params, REPEAT_TURN);
 }
 
-int64_t delay_renewal(const struct params *params)
+int64_t slot_times_renewal_ns(const struct params *params)
 {
     return after_cycle(params, ON_SCHEDULE) - 2 * params_slack_ns(params);
 }
 
-int64_t delay_not_ready(const struct params *params, int64_t delay_ns)
+int64_t slot_times_not_ready_ns(const struct params *params, int64_t delay_ns)
 {
     return delay_ns + after_cycle(params, NOT_READY) - params->cycle_ns;
 }
 
-int64_t delay_missed_turn(const struct params *params, bool head_is_actord)
+int64_t slot_times_missed_turn_ns(const struct params *params, bool head_is_actord)
 {
     return after_cycle(params, head_is_actord ? MISSED_TURN : MISSED_TURN_PYTHON);
 }

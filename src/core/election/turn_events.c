@@ -62,7 +62,7 @@ static void report_good_nodes(struct engine *e, struct effects *fx)
     e->reported.good_nodes = hash;
 }
 
-void turn_events_other_leader(struct engine *e, struct effects *fx)
+void turn_events_other_holder(struct engine *e, struct effects *fx)
 {
     bool is_led = !value_is_null(head_value(e)) && !head_is_me(e);
     if (is_led) {

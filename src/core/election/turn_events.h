@@ -15,7 +15,7 @@ void turn_events_slot(struct engine *e, bool is_led, struct effects *fx);
 // Tells the application that another node has become leader, with the events `ping` (who leads) and
 // `slot` (a new turn has begun). If this node has no tie-breaking value yet, also emits `good-node`
 // (the nodes that can lead).
-void turn_events_other_leader(struct engine *e, struct effects *fx);
+void turn_events_other_holder(struct engine *e, struct effects *fx);
 
 // Tells the application that a network partition has healed (`recover` event). `local` lists this
 // side's recent leaders, and `m` the other side's. Returns false if the rate limit of 8 events per

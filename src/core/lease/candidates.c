@@ -22,7 +22,7 @@ bool has_requested_role(const struct engine *e, node_id id)
 static bool is_able(const struct node *node)
 {
     bool only_listens = node->present && !node->heard;
-    return node->seen && !only_listens && !node->gone && node->send_only_ns == 0 &&
+    return node->seen && !only_listens && !node->gone && node->one_way_ns == 0 &&
            node->ready != READY_NO && !node->preference.never;
 }
 
@@ -242,7 +242,7 @@ enum { TOTAL_PERIODS_MIN = 6 };
 static bool is_active(const struct engine *e, const struct node *node, int64_t periods)
 {
     return !node->gone && node->ready != READY_NO &&
-           e->now_ns - node->last_message_ns <= periods * cycle_max_ns(e);
+           e->now_ns - node->last_message_ns <= periods * beacon_period_ns(e);
 }
 
 // Whether so many member lists failed to arrive that their channel seems blocked. Each turn holder
@@ -258,7 +258,7 @@ static bool has_missed_views(const struct engine *e, int turns)
     int total = 0;
     // The members beyond a blocked channel expire (rule H5), and so are not in the member list.
     bool is_recent =
-        e->now_ns - e->index.missed_ns <= later(round, TOTAL_PERIODS_MIN) * cycle_max_ns(e);
+        e->now_ns - e->index.missed_ns <= later(round, TOTAL_PERIODS_MIN) * beacon_period_ns(e);
     for (uint32_t i = 0; i < e->nodes.count && is_recent; i++) {
         const struct node *node = nodes_get(&e->nodes, e->nodes.order[i]);
         if (node->viewless == 0) {

@@ -202,10 +202,9 @@ void lease_schedule_heartbeat(struct engine *e)
 static bool has_left_host(const struct engine *e, const struct renewal *renewal)
 {
     if (e->config.lease_ns > 0) {
-        return e->turn_lease.acked_ns >= renewal->sent_ns;
+        return e->own_turn.acked_ns >= renewal->sent_ns;
     }
-    return !e->config.reports_sends || e->turn_lease.acked_ns == renewal->sent_ns ||
-           renewal->is_late;
+    return !e->config.reports_sends || e->own_turn.acked_ns == renewal->sent_ns || renewal->is_late;
 }
 
 // Returns when a claim or heartbeat that is due at `due_ns` may follow the last. While the server
@@ -235,7 +234,7 @@ static int64_t heartbeat_due_ns(const struct engine *e)
                                              lease->newest.sent_ns + repeat_ns(e)));
     }
     bool was_refused = e->config.reports_sends && lease->newest.sent_ns != NEVER &&
-                       e->turn_lease.acked_ns < lease->newest.sent_ns;
+                       e->own_turn.acked_ns < lease->newest.sent_ns;
     return earlier(paced_ns(e, lease->send_ns),
                    was_refused ? lease->sent_ns + e->params.gap_ns / 32 : NEVER);
 }

@@ -297,7 +297,7 @@ int64_t lease_waits_timeout_ns(const struct engine *e)
 // acknowledgements.
 static bool link_has_worked(const struct engine *e, int64_t since_ns)
 {
-    int64_t worked_ns = later(e->turn_lease.acked_ns, e->index.heard_ns);
+    int64_t worked_ns = later(e->own_turn.acked_ns, e->index.heard_ns);
     return e->config.lease_ns == 0 || worked_ns > since_ns + e->params.gap_ns / 2;
 }
 

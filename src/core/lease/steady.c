@@ -120,7 +120,7 @@ void steady_note_effects(struct engine *e, const struct effects *fx)
 // loses its lease, unless the witness supports it.
 static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
 {
-    return nodes_get(&e->nodes, sender)->send_only_ns != 0 && m->type == MESSAGE_BEAT &&
+    return nodes_get(&e->nodes, sender)->one_way_ns != 0 && m->type == MESSAGE_BEAT &&
            name_is_none(m->lease.deputy) && !is_voting(e);
 }
 

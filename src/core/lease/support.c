@@ -31,7 +31,7 @@ static bool may_confirm(const struct engine *e, node_id id)
     const struct node *node = nodes_get(&e->nodes, id);
     // A rival's member list omits this leader's members for a moment, but ends no membership.
     bool is_member = node->seen || (node->member && node->is_actord);
-    if (!is_member || node->gone || node->send_only_ns != 0) {
+    if (!is_member || node->gone || node->one_way_ns != 0) {
         return false;
     }
     if (node->present && !node->heard) {

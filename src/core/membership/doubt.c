@@ -209,7 +209,7 @@ static void on_message(struct engine *e, const struct message *m)
         e->doubts.has_list = true;
         compare_with_list(e);
     } else if (m->type == MESSAGE_INIT) {
-        e->doubts.list_ns = earlier(e->doubts.list_ns, e->now_ns + cycle_max_ns(e));
+        e->doubts.list_ns = earlier(e->doubts.list_ns, e->now_ns + beacon_period_ns(e));
     }
     if (e->doubts.has_list && has_rejoined_running_group(e)) {
         believe_listed(e);
@@ -227,17 +227,17 @@ static void note_missed_turn(struct engine *e, node_id id)
 // A late turn raises doubt about each node that was ahead of its holder in the schedule (rule D1).
 void doubt_turn_begins(struct engine *e)
 {
-    const struct ring *before = &e->turn.before;
-    if (!e->config.lingers || e->now_ns < e->order.expected_by_ns) {
+    const struct ring *before = &e->turn.previous_ring;
+    if (!e->config.lingers || e->now_ns < e->schedule.expected_by_ns) {
         return;
     }
     // The turn only seems late to a node that was disconnected or stalled.
-    if (e->turn.head.heard_ns <= e->doubts.connected_ns ||
+    if (e->turn.head.learned_ns <= e->doubts.connected_ns ||
         e->now_ns < e->suspend.backlog_until_ns) {
         return;
     }
-    if (e->order.expected != NODE_ABSENT) {
-        note_missed_turn(e, e->order.expected);
+    if (e->schedule.expected != NODE_ABSENT) {
+        note_missed_turn(e, e->schedule.expected);
     }
     for (uint32_t i = before->count; i-- > 1 && before->ids[i] != e->turn.ring.ids[0];) {
         note_missed_turn(e, before->ids[i]);
@@ -248,8 +248,8 @@ void doubt_turn_begins(struct engine *e)
 static int64_t entries_ns(const struct engine *e, int64_t members)
 {
     int64_t periods = (params_ring_size(&e->params) + 1) * (members + SPARE_PERIODS);
-    int64_t periods_max = NEVER / 4 / cycle_max_ns(e); // prevents an overflow
-    return earlier(periods, periods_max) * cycle_max_ns(e);
+    int64_t periods_max = NEVER / 4 / beacon_period_ns(e); // prevents an overflow
+    return earlier(periods, periods_max) * beacon_period_ns(e);
 }
 
 // Returns the time in which each of `members` ready nodes takes a turn.
@@ -258,7 +258,7 @@ static int64_t rotation_ns(const struct engine *e, int64_t members)
     if (members > params_ring_size(&e->params)) {
         return entries_ns(e, members);
     }
-    return (members + SPARE_PERIODS) * cycle_max_ns(e);
+    return (members + SPARE_PERIODS) * beacon_period_ns(e);
 }
 
 static int64_t silence_max_ns(const struct engine *e, const struct node *node, int64_t members)
@@ -342,7 +342,7 @@ static bool needs_question(const struct node *node)
 // Whether this node has read all that the broker had for it at that time.
 static bool has_read_until(const struct engine *e, int64_t at_ns)
 {
-    return e->config.lease_ns == 0 || e->turn_lease.acked_ns >= at_ns;
+    return e->config.lease_ns == 0 || e->own_turn.acked_ns >= at_ns;
 }
 
 static void ask(struct engine *e, struct effects *fx)
@@ -397,7 +397,7 @@ static void close_unanswered(struct engine *e, node_id id, struct effects *fx)
 // Doubts the members that have been silent for too long. Returns when to look again.
 static int64_t check_silence(struct engine *e)
 {
-    int64_t members = 1, next_ns = e->now_ns + SPARE_PERIODS * cycle_max_ns(e);
+    int64_t members = 1, next_ns = e->now_ns + SPARE_PERIODS * beacon_period_ns(e);
     for (uint32_t i = 0; i < e->nodes.count; i++) {
         members += node_at(e, i)->member;
     }
@@ -530,7 +530,7 @@ enum standing doubt_standing(const struct engine *e, struct name name)
 int64_t doubt_discovery_ns(const struct engine *e, uint32_t members)
 {
     // Even if the whole ring has died, a turn begins and brings its list within this time.
-    int64_t list_ns = SPARE_PERIODS * cycle_max_ns(e);
+    int64_t list_ns = SPARE_PERIODS * beacon_period_ns(e);
     if (e->liveness.promised_ms > 0) {
         return list_ns + e->liveness.promised_ms * NS_PER_MS; // rule H5
     }

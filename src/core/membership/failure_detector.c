@@ -21,7 +21,7 @@ void failure_detector_init(struct engine *e)
 static void join_member(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    if (node->member || node->send_only_ns != 0 || id == SELF) {
+    if (node->member || node->one_way_ns != 0 || id == SELF) {
         return;
     }
     struct event *event = emit_event(fx, EVENT_JOIN);
@@ -157,7 +157,7 @@ void failure_detector_refuted(struct engine *e, node_id id, struct effects *fx)
     }
 }
 
-void failure_detector_send_only(struct engine *e, node_id id, struct effects *fx)
+void failure_detector_one_way(struct engine *e, node_id id, struct effects *fx)
 {
     emit_event(fx, EVENT_SEND_ONLY)->who = nodes_name(&e->nodes, id);
     leave_member(e, id, MEMBER_SEND_ONLY, fx);
@@ -182,8 +182,8 @@ static void send_ring_to_returned(struct engine *e, const struct node *node, str
         return;
     }
     bool was_away = node->gone && e->now_ns - node->gone_ns > 2 * e->params.gap_ns;
-    if (was_away && e->turn_lease.state != TURN_LEASE_NONE) {
-        history_send_now(e, fx);
+    if (was_away && e->own_turn.state != OWN_TURN_IDLE) {
+        hist_send_now(e, fx);
     }
 }
 
@@ -406,11 +406,11 @@ static bool is_reported(const struct node *node)
 // (rule D2).
 static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 {
-    if (!CORE_HAS_LEASE || !e->beacons.alone || e->turn_lease.state != TURN_LEASE_TAGGED) {
+    if (!CORE_HAS_LEASE || !e->beacons.was_alone || e->own_turn.state != OWN_TURN_HOLDING) {
         return;
     }
     // Silence counts only while this node is connected.
-    if (e->now_ns - e->join.listen_start_ns <= 2 * cycle_max_ns(e)) {
+    if (e->now_ns - e->join.listen_start_ns <= 2 * beacon_period_ns(e)) {
         return;
     }
     for (uint32_t i = 0; i < e->ranks.count; i++) {
@@ -419,7 +419,7 @@ static void expire_beside_lone_node(struct engine *e, struct effects *fx)
         if (node == NULL || id == SELF || !node->seen || is_reported(node) || node->gone) {
             continue;
         }
-        if (node->ready == READY_NO || e->now_ns - node->seen_ns <= 2 * cycle_max_ns(e)) {
+        if (node->ready == READY_NO || e->now_ns - node->seen_ns <= 2 * beacon_period_ns(e)) {
             continue;
         }
         if (!ask_first(e, node)) {
@@ -445,10 +445,10 @@ void failure_detector_evict_stale(struct engine *e, struct effects *fx)
     if (id == NODE_ABSENT) {
         return;
     }
-    if (id == e->order.expected && id != SELF) {
+    if (id == e->schedule.expected && id != SELF) {
         // Stop expecting this long-silent node to be the next leader. A sole leader would otherwise
         // expect it forever, because it renews its own turn before the node can miss one.
-        order_expect_nobody(e);
+        schedule_expect_nobody(e);
     }
     if (id != SELF && !nodes_get(&e->nodes, id)->is_away) {
         // Report that the silent node has left, unless it has announced planned downtime.
@@ -475,7 +475,7 @@ void failure_detector_note_sender(struct engine *e, const struct message *m, str
         handover_start(e, true);
     }
     note_alive(e, id, m, fx);
-    order_note_message(e, id, is_new);
+    schedule_note_message(e, id, is_new);
     if (m->type == MESSAGE_VERS) {
         preference_received(e, id, m->preference);
     }

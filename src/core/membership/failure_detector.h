@@ -11,7 +11,7 @@ void failure_detector_gone(struct engine *e, const struct peer *peer, struct eff
 void failure_detector_present(struct engine *e, const struct peer *peer, struct effects *fx);
 
 // Call when a node is found to send messages but not to receive any (rule F6).
-void failure_detector_send_only(struct engine *e, node_id id, struct effects *fx);
+void failure_detector_one_way(struct engine *e, node_id id, struct effects *fx);
 // Call when a node that was unable to receive has recovered (rule F6).
 void failure_detector_receives_again(struct engine *e, node_id id, struct effects *fx);
 

@@ -23,10 +23,11 @@ void node_cache_relocate(struct engine *e, void *memory, uint32_t allocated)
 
 bool node_cache_is_referenced(const struct engine *e, node_id id)
 {
-    return id == SELF || id == e->order.expected || id == e->handover.successor ||
-           lease_refers_to(e, id) || id == e->order.entry.who || id == e->order.entry_before.who ||
-           ring_find(&e->turn.ring, id) >= 0 || ring_find(&e->turn.before, id) >= 0 ||
-           id == e->holdoff.last.who || id == e->holdoff.before.who ||
+    return id == SELF || id == e->schedule.expected || id == e->handover.successor ||
+           lease_refers_to(e, id) || id == e->schedule.entry.who ||
+           id == e->schedule.previous_entry.who || ring_find(&e->turn.ring, id) >= 0 ||
+           ring_find(&e->turn.previous_ring, id) >= 0 || id == e->minimum_waits.last.who ||
+           id == e->minimum_waits.previous.who ||
            (e->index.view_due_ns != NEVER && id == e->index.view_of) ||
            (e->hist.at_ns != NEVER && ring_find(&e->hist.ring, id) >= 0);
 }
@@ -73,7 +74,7 @@ node_id node_cache_oldest_stale(const struct engine *e)
     if (CORE_HAS_PRESENCE && nodes_get(&e->nodes, id)->member) {
         silent_ns = is_linked(e) ? earlier(silent_ns, e->now_ns - e->join.listen_start_ns) : 0;
     }
-    bool is_unseen = silent_ns / cycle_max_ns(e) > earlier(turns, FORGET_TURNS_MAX);
+    bool is_unseen = silent_ns / beacon_period_ns(e) > earlier(turns, FORGET_TURNS_MAX);
     return is_unseen ? id : NODE_ABSENT;
 }
 

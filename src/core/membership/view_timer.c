@@ -11,7 +11,7 @@ void view_timer_init(struct engine *e)
 
 void view_timer_publish_soon(struct engine *e)
 {
-    if (!e->config.has_roster || !holds_tag(e)) {
+    if (!e->config.has_roster || !holds_turn(e)) {
         return;
     }
     int64_t at_ns = later(e->view_timer.sent_ns + e->params.gap_ns, e->now_ns);
@@ -47,7 +47,7 @@ void view_timer_schedule_response(struct engine *e)
         position < 0 ? e->params.gap_ns + random_delay_ns(e) : stagger_ns(e, position);
     int64_t at_ns = e->now_ns + wait_ns;
     int64_t again_ns = e->view_timer.sent_ns + 2 * e->params.gap_ns;
-    if (e->self.enabled && !holds_tag(e) && e->view_timer.response_ns == NEVER) {
+    if (e->self.enabled && !holds_turn(e) && e->view_timer.response_ns == NEVER) {
         e->view_timer.response_ns = later(at_ns, again_ns);
     }
 }
