@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Tests connections between members, with real sockets of this host in one loop: who meets whom,
-// what becomes of two connections between the same two, and that strangers cost a count and nothing
-// else.
+// Tests the mesh, which keeps one encrypted connection between each two members of a strict group:
+// how frames are delivered, which peers are accepted, and how duplicate, invalid and dead
+// connections end.
+//
+// All members run in one event loop, on real local sockets. Each test starts with `a` (id 1) and
+// `b` (id 2), which share a key and a cluster but do not know each other's address yet. A test that
+// needs a third member starts `c`. Of two members, the lower id dials at once, and the higher id
+// only after 2 s.
 #include "harness/test.h"
 #include "strict/net/mesh.h"
 #include "time_syscalls.h"
@@ -22,19 +27,19 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { HANDSHAKE_HELLO_BYTES = 80, LATE_MS = 60000, MANY = 1000 };
+enum { HANDSHAKE_HELLO_BYTES = 80, WATCHDOG_MS = 60000, SILENT_CLIENTS = 1000 };
 
-// --- The system ----------------------------------------------------------------------------------
+// --- Replacements for libc -----------------------------------------------------------------------
 
-static int64_t ahead_s; // what the clock has been moved
+static int64_t clock_offset_s; // how far advance_clock() has moved the monotonic clock
 static int sends;
 
-// In place of libc's, for libuv as well.
+// Replaces the function of libc, so that libuv sees the moved clock too.
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
     int result = (int)syscall(TIME_SYSCALL(clock_gettime), clock, now);
     if (clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE) {
-        now->tv_sec += (time_t)ahead_s;
+        now->tv_sec += (time_t)clock_offset_s;
     }
     return result;
 }
@@ -47,19 +52,21 @@ ssize_t send(int fd, const void *bytes, size_t len, int flags)
 
 // --- Members -------------------------------------------------------------------------------------
 
+// A mesh, and a record of the callbacks that it has made.
 struct member {
     struct mesh *mesh;
     uint64_t id;
-    int ups, downs, foreign, duplicates, lines;
-    uint64_t cluster; // of the last one that came up, or was refused
-    // What came, in order.
+    int ups, downs, foreign, duplicates, log_count;
+    uint64_t cluster; // of the last peer that connected or was refused as foreign
+    // The frames and bytes received so far, and the number of the next expected frame.
     uint64_t frames, bytes, next;
-    bool is_wrong, refuses, frees;
-    char line[400];
+    // on_frame() sets the first flag on an unexpected frame. A test sets the others.
+    bool has_bad_frame, rejects_frames, frees_on_frame;
+    char last_log[400];
 };
 
 static uv_loop_t loop;
-static uv_timer_t late;
+static uv_timer_t watchdog;
 static struct member a, b, c;
 static const uint8_t key[MESH_KEY_BYTES] = "a key", other_key[MESH_KEY_BYTES] = "another key";
 static int freed;
@@ -98,8 +105,8 @@ static void on_log(void *context, int level, const char *text)
 {
     struct member *m = context;
     (void)level;
-    m->lines++;
-    snprintf(m->line, sizeof m->line, "%s", text);
+    m->log_count++;
+    snprintf(m->last_log, sizeof m->last_log, "%s", text);
 }
 
 static void on_freed(void *context)
@@ -109,7 +116,8 @@ static void on_freed(void *context)
     freed++;
 }
 
-// A frame's bytes are a function of its number, which its type tells in part.
+// The content of a frame follows from its number, so the receiver can verify it. The frame's type
+// is the low byte of that number.
 static uint8_t byte_of(uint64_t number, size_t at)
 {
     return (uint8_t)(number * 5 + at * 3 + at / 255);
@@ -122,35 +130,38 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
     (void)from;
     m->frames++;
     m->bytes += len;
-    m->is_wrong = m->is_wrong || type != (uint8_t)number;
+    m->has_bad_frame = m->has_bad_frame || type != (uint8_t)number;
     for (size_t i = 0; i < len; i++) {
-        m->is_wrong = m->is_wrong || body[i] != byte_of(number, i);
+        m->has_bad_frame = m->has_bad_frame || body[i] != byte_of(number, i);
     }
-    if (m->frees) {
+    if (m->frees_on_frame) {
         mesh_free(m->mesh, on_freed);
     }
-    return !m->refuses;
+    return !m->rejects_frames;
 }
 
-static void on_late(uv_timer_t *timer)
+static void on_watchdog(uv_timer_t *timer)
 {
     (void)timer;
-    ck_abort_msg("what was waited for has not come: a %d %d %s, b %d %d %s", a.ups, a.downs, a.line,
-                 b.ups, b.downs, b.line);
+    ck_abort_msg("what was waited for has not come: a %d %d %s, b %d %d %s", a.ups, a.downs,
+                 a.last_log, b.ups, b.downs, b.last_log);
 }
 
+// Runs the loop until the condition holds. The watchdog fails the test if it never does.
 #define UNTIL(condition)            \
     while (!(condition)) {          \
         uv_run(&loop, UV_RUN_ONCE); \
     }
 
-static void pass(int64_t seconds)
+// Moves the clock forward without waiting, and restarts the watchdog.
+static void advance_clock(int64_t seconds)
 {
-    ahead_s += seconds;
+    clock_offset_s += seconds;
     uv_update_time(&loop);
-    uv_timer_start(&late, on_late, LATE_MS, 0);
+    uv_timer_start(&watchdog, on_watchdog, WATCHDOG_MS, 0);
 }
 
+// Clears the member's record, and returns its default configuration.
 static struct mesh_config config_of(struct member *m, uint64_t id)
 {
     *m = (struct member){.id = id};
@@ -176,32 +187,31 @@ static void start(struct member *m, const struct mesh_config *config)
     ck_assert_msg(mesh_new(&m->mesh, config, why, sizeof why) == 0, "%s", why);
 }
 
-static void know(struct member *m, const struct member *other)
+static void give_address_of(struct member *m, const struct member *other)
 {
-    const char *place = mesh_endpoint(other->mesh);
-    mesh_set_endpoints(m->mesh, other->id, &place, 1);
+    const char *address = mesh_endpoint(other->mesh);
+    mesh_set_endpoints(m->mesh, other->id, &address, 1);
 }
 
-static void meet(void)
+static void connect_a_and_b(void)
 {
-    know(&a, &b);
-    know(&b, &a);
+    give_address_of(&a, &b);
+    give_address_of(&b, &a);
     UNTIL(mesh_is_up(a.mesh, b.id) && mesh_is_up(b.mesh, a.id))
 }
 
-static void end(struct member *m)
+static void stop(struct member *m)
 {
     int before = freed;
     mesh_free(m->mesh, on_freed);
     UNTIL(freed > before)
 }
 
-// Two members of one cluster, which do not know each other yet.
 static void set_up(void)
 {
     ck_assert_int_eq(uv_loop_init(&loop), 0);
-    uv_timer_init(&loop, &late);
-    pass(0);
+    uv_timer_init(&loop, &watchdog);
+    advance_clock(0);
     struct mesh_config of_a = config_of(&a, 1), of_b = config_of(&b, 2);
     start(&a, &of_a);
     start(&b, &of_b);
@@ -213,22 +223,22 @@ static void tear_down(void)
     struct member *all[] = {&a, &b, &c};
     for (int i = 0; i < 3; i++) {
         if (all[i]->mesh != NULL) {
-            end(all[i]);
+            stop(all[i]);
         }
     }
-    uv_close((uv_handle_t *)&late, NULL);
+    uv_close((uv_handle_t *)&watchdog, NULL);
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_int_eq(uv_loop_close(&loop), 0);
 }
 
-// --- Sockets that are no members -----------------------------------------------------------------
+// --- Plain sockets, which the test drives itself -------------------------------------------------
 
 static int port_of(const struct member *m)
 {
-    return atoi(strrchr(mesh_endpoint(m->mesh), ':') + 1); // NOLINT(cert-err34-c): ours
+    return atoi(strrchr(mesh_endpoint(m->mesh), ':') + 1); // NOLINT(cert-err34-c): trusted
 }
 
-static int call(int port)
+static int connect_to(int port)
 {
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const struct sockaddr_in to = {.sin_family = AF_INET,
@@ -239,7 +249,7 @@ static int call(int port)
     return fd;
 }
 
-static int listen_at(char place[32])
+static int listen_at(char address[32])
 {
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -247,23 +257,23 @@ static int listen_at(char place[32])
     ck_assert_int_eq(bind(fd, (const struct sockaddr *)&at, len), 0);
     ck_assert_int_eq(listen(fd, 8), 0);
     getsockname(fd, (struct sockaddr *)&at, &len);
-    snprintf(place, 32, "127.0.0.1:%d", ntohs(at.sin_port));
+    snprintf(address, 32, "127.0.0.1:%d", ntohs(at.sin_port));
     return fd;
 }
 
-static void say(int fd, const void *bytes, size_t len)
+static void write_all(int fd, const void *bytes, size_t len)
 {
     ck_assert_int_eq(write(fd, bytes, len), (ssize_t)len);
 }
 
-// Reads so many bytes while the loop goes on.
-static void hear(int fd, uint8_t *bytes, size_t len)
+// Runs the loop until `len` bytes have been read.
+static void read_all(int fd, uint8_t *bytes, size_t len)
 {
-    for (size_t there = 0; there < len;) {
+    for (size_t received = 0; received < len;) {
         uv_run(&loop, UV_RUN_NOWAIT);
-        ssize_t more = recv(fd, bytes + there, len - there, MSG_DONTWAIT);
+        ssize_t more = recv(fd, bytes + received, len - received, MSG_DONTWAIT);
         ck_assert_int_ne(more, 0);
-        there += more > 0 ? (size_t)more : 0;
+        received += more > 0 ? (size_t)more : 0;
     }
 }
 
@@ -276,45 +286,47 @@ static bool is_closed(int fd)
     return len == 0 || errno == ECONNRESET;
 }
 
-// The hello that `a` says to member 9, and the socket on which it waits for an answer.
-static int overhear(uint8_t hello[HANDSHAKE_HELLO_BYTES])
+// Makes `a` dial a plain socket as member 9, and captures its hello. Returns the socket, on which
+// `a` waits for the response.
+static int capture_hello(uint8_t hello[HANDSHAKE_HELLO_BYTES])
 {
-    char place[32];
-    const char *endpoints[] = {place};
-    int listener = listen_at(place);
+    char address[32];
+    const char *endpoints[] = {address};
+    int listener = listen_at(address);
     mesh_set_endpoints(a.mesh, 9, endpoints, 1);
     uv_run(&loop, UV_RUN_ONCE);
     int fd = accept(listener, NULL, NULL);
     ck_assert_int_ge(fd, 0);
-    hear(fd, hello, HANDSHAKE_HELLO_BYTES);
+    read_all(fd, hello, HANDSHAKE_HELLO_BYTES);
     close(listener);
     return fd;
 }
 
-// Passes on what is there. Returns how many bytes it was.
-static size_t pass_on(int from, int to, uint8_t *bytes, size_t size)
+// Forwards the bytes that are available now, and returns their number.
+static size_t forward(int from, int to, uint8_t *bytes, size_t size)
 {
     ssize_t len = recv(from, bytes, size, MSG_DONTWAIT);
     if (len > 0) {
-        say(to, bytes, (size_t)len);
+        write_all(to, bytes, (size_t)len);
     }
     return len > 0 ? (size_t)len : 0;
 }
 
-// Lets `a` and `b` meet through this test, which writes down what `a` says, and parts them again.
-static size_t record_meeting(uint8_t *said, size_t size)
+// Relays a handshake between `a` and `b`, records what `a` sends, and closes the connection again.
+// Returns the length of the recording.
+static size_t record_handshake(uint8_t *recording, size_t size)
 {
-    char place[32];
-    const char *endpoints[] = {place};
-    uint8_t answers[256];
+    char address[32];
+    const char *endpoints[] = {address};
+    uint8_t responses[256];
     size_t len = 0;
-    int listener = listen_at(place);
+    int listener = listen_at(address);
     mesh_set_endpoints(a.mesh, b.id, endpoints, 1);
     uv_run(&loop, UV_RUN_ONCE);
-    int of_a = accept(listener, NULL, NULL), of_b = call(port_of(&b));
+    int of_a = accept(listener, NULL, NULL), of_b = connect_to(port_of(&b));
     while (!mesh_is_up(a.mesh, b.id) || !mesh_is_up(b.mesh, a.id)) {
-        len += pass_on(of_a, of_b, said + len, size - len);
-        pass_on(of_b, of_a, answers, sizeof answers);
+        len += forward(of_a, of_b, recording + len, size - len);
+        forward(of_b, of_a, responses, sizeof responses);
         uv_run(&loop, UV_RUN_NOWAIT);
     }
     close(listener);
@@ -326,7 +338,7 @@ static size_t record_meeting(uint8_t *said, size_t size)
 
 // --- Frames --------------------------------------------------------------------------------------
 
-static bool post(struct member *from, const struct member *to, uint64_t number, size_t len)
+static bool send_frame(struct member *from, const struct member *to, uint64_t number, size_t len)
 {
     static uint8_t bytes[MESH_FRAME_MAX + 1];
     for (size_t i = 0; i < len; i++) {
@@ -341,67 +353,67 @@ static bool post(struct member *from, const struct member *to, uint64_t number, 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("wire");
 
-TEST(frames_of_all_sizes_come_whole_and_in_order)
+TEST(frames_of_all_sizes_arrive_intact_and_in_order)
 {
     static const size_t sizes[] = {0, 1, 10, 65514, 65515, 65536, 200000, MESH_FRAME_MAX};
     uint64_t number = 0, bytes = 0;
-    meet();
+    connect_a_and_b();
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         for (int k = 0; k < 3; k++, number++, bytes += sizes[i]) {
             if (k == 1) {
                 uv_run(&loop, UV_RUN_NOWAIT);
             }
-            ck_assert(post(&a, &b, number, sizes[i]));
-            ck_assert(post(&b, &a, number, sizes[i]));
+            ck_assert(send_frame(&a, &b, number, sizes[i]));
+            ck_assert(send_frame(&b, &a, number, sizes[i]));
         }
         UNTIL(a.frames == number && b.frames == number)
     }
-    ck_assert(!a.is_wrong && !b.is_wrong);
+    ck_assert(!a.has_bad_frame && !b.has_bad_frame);
     ck_assert_uint_eq(a.bytes, bytes);
     ck_assert_uint_eq(mesh_queued_bytes(a.mesh, b.id), 0);
-    ck_assert(!post(&a, &b, 0, MESH_FRAME_MAX + 1));
+    ck_assert(!send_frame(&a, &b, 0, MESH_FRAME_MAX + 1));
 }
 
-TEST(what_is_sent_in_one_round_leaves_in_one_write)
+TEST(frames_of_one_loop_iteration_leave_in_one_write)
 {
-    meet();
+    connect_a_and_b();
     sends = 0;
     for (uint64_t i = 0; i < 1000; i++) {
-        ck_assert(post(&a, &b, i, 10));
+        ck_assert(send_frame(&a, &b, i, 10));
     }
     UNTIL(b.frames == 1000)
     ck_assert_int_eq(sends, 1);
-    ck_assert(!b.is_wrong);
+    ck_assert(!b.has_bad_frame);
 }
 
-TEST(a_queue_has_an_end)
+TEST(full_send_queue_refuses_frames_until_it_drains)
 {
     uint64_t sent = 0;
-    meet();
-    while (post(&a, &b, sent, 100000)) {
+    connect_a_and_b();
+    while (send_frame(&a, &b, sent, 100000)) {
         sent++;
     }
     ck_assert_uint_eq(sent, MESH_QUEUE_MAX / 100005);
     UNTIL(b.frames == sent)
-    ck_assert(post(&a, &b, sent, 100000));
+    ck_assert(send_frame(&a, &b, sent, 100000));
     UNTIL(b.frames == sent + 1)
-    ck_assert(!b.is_wrong);
-    ck_assert(!post(&a, &c, 0, 1)); // is not there
+    ck_assert(!b.has_bad_frame);
+    ck_assert(!send_frame(&a, &c, 0, 1)); // `c` has not been started
 }
 
-TEST(memory_goes_back_when_little_is_said)
+TEST(buffers_shrink_when_traffic_is_low)
 {
     uint64_t sent = 0;
-    meet();
+    connect_a_and_b();
 #ifdef __GLIBC__ // musl has no heap statistics
     size_t before = mallinfo2().uordblks;
 #endif
     for (; sent < 40; sent++) {
-        ck_assert(post(&a, &b, sent, 100000));
+        ck_assert(send_frame(&a, &b, sent, 100000));
     }
     UNTIL(b.frames == sent)
-    for (int i = 0; i < 40; i++) { // as many as four seconds of heartbeats
-        ck_assert(post(&a, &b, sent++, 10));
+    for (int i = 0; i < 40; i++) { // as many as the heartbeats of four seconds
+        ck_assert(send_frame(&a, &b, sent++, 10));
         UNTIL(b.frames == sent)
     }
 #ifdef __GLIBC__
@@ -409,79 +421,79 @@ TEST(memory_goes_back_when_little_is_said)
 #endif
 }
 
-TEST(a_frame_that_no_member_would_send_ends_the_connection)
+TEST(rejected_frame_closes_the_connection)
 {
-    meet();
-    b.refuses = true;
-    post(&a, &b, 0, 10);
-    post(&a, &b, 1, 10);
+    connect_a_and_b();
+    b.rejects_frames = true;
+    send_frame(&a, &b, 0, 10);
+    send_frame(&a, &b, 1, 10);
     UNTIL(a.downs == 1 && b.downs == 1)
     ck_assert_uint_eq(b.frames, 1);
     ck_assert_uint_eq(mesh_dropped(b.mesh, MESH_DROP_BROKEN), 1);
-    b.refuses = false;
+    b.rejects_frames = false;
     UNTIL(a.ups == 2 && b.ups == 2)
 }
 
-TEST(a_wire_can_be_freed_in_a_callback)
+TEST(mesh_can_be_freed_in_a_callback)
 {
-    meet();
-    b.frees = true;
-    post(&a, &b, 0, 10);
-    post(&a, &b, 1, 10);
+    connect_a_and_b();
+    b.frees_on_frame = true;
+    send_frame(&a, &b, 0, 10);
+    send_frame(&a, &b, 1, 10);
     UNTIL(b.mesh == NULL && a.downs == 1)
     ck_assert_uint_eq(b.frames, 1);
     ck_assert_int_eq(b.downs, 0);
 }
 
-TEST(a_good_bye_is_sent_before_the_end)
+TEST(frame_flushed_before_the_stop_is_delivered)
 {
-    meet();
-    post(&a, &b, 0, 10);
+    connect_a_and_b();
+    send_frame(&a, &b, 0, 10);
     mesh_flush(a.mesh);
-    end(&a);
+    stop(&a);
     UNTIL(b.downs == 1)
     ck_assert_uint_eq(b.frames, 1);
 }
 
-// A member that ends with unread bytes resets the connection. The other finds that out when it
-// reads (0), or when it writes (1).
-TEST(a_good_bye_outlives_a_reset, .loops = 2)
+// A member that closes with unread bytes resets the connection. Its peer notices the reset on a
+// read (run 0) or on a write (run 1).
+TEST(last_frame_is_delivered_despite_a_connection_reset, .loops = 2)
 {
-    meet();
-    post(&b, &a, 0, 10);
+    connect_a_and_b();
+    send_frame(&b, &a, 0, 10);
     mesh_flush(b.mesh);
-    post(&a, &b, 0, 10);
+    send_frame(&a, &b, 0, 10);
     mesh_flush(a.mesh);
     mesh_free(a.mesh, on_freed);
     if (_i == 1) {
-        post(&b, &a, 1, 10);
+        send_frame(&b, &a, 1, 10);
         mesh_flush(b.mesh);
     }
     UNTIL(b.downs == 1 && a.mesh == NULL)
     ck_assert_uint_eq(b.frames, 1);
 }
 
-// --- Who may meet --------------------------------------------------------------------------------
+// --- Which peers are accepted --------------------------------------------------------------------
 
-TEST(another_key_opens_nothing, .loops = 2)
+TEST(peer_with_a_wrong_or_missing_key_is_rejected, .loops = 2)
 {
     struct mesh_config config = config_of(&c, 3);
     config.key = _i == 0 ? other_key : NULL;
     start(&c, &config);
-    meet();
-    know(&a, &c);
-    know(&c, &b);
+    connect_a_and_b();
+    give_address_of(&a, &c);
+    give_address_of(&c, &b);
     UNTIL(mesh_dropped(a.mesh, MESH_DROP_KEY) > 2 && mesh_dropped(c.mesh, MESH_DROP_KEY) > 2)
     ck_assert_int_eq(c.ups, 0);
     ck_assert_int_eq(a.ups, 1);
     ck_assert_int_eq(a.downs, 0);
-    // Both ends are told, once: that it was closed, and that it is tried again.
-    ck_assert_int_eq(a.lines, 2);
-    ck_assert_int_eq(c.lines, 1);
-    ck_assert_ptr_nonnull(strstr(c.line, "wrong or missing key"));
+    // Nothing is logged twice. The dialling end logs the rejection and the retry.
+    ck_assert_int_eq(a.log_count, 2);
+    ck_assert_int_eq(c.log_count, 1);
+    ck_assert_ptr_nonnull(strstr(c.last_log, "wrong or missing key"));
 }
 
-TEST(without_a_key_only_this_host_is_heard)
+TEST(mesh_without_a_key_allows_only_local_addresses)
 {
     static const char *const all[] = {"0.0.0.0:0", "[::]:0", "10.0.0.1:0"};
     static const char *const local[] = {"127.0.0.2:0", "[::1]:0", "unix:/tmp/test_mesh.sock"};
@@ -494,15 +506,15 @@ TEST(without_a_key_only_this_host_is_heard)
         ck_assert_ptr_nonnull(strstr(why, "so the group needs a key"));
         config.listen = local[i];
         start(&c, &config);
-        end(&c);
+        stop(&c);
     }
     start(&c, &config);
     const char *far = "10.0.0.1:7";
     mesh_set_endpoints(c.mesh, 1, &far, 1);
-    ck_assert_ptr_nonnull(strstr(c.line, "another host needs a key"));
+    ck_assert_ptr_nonnull(strstr(c.last_log, "another host needs a key"));
 }
 
-TEST(what_is_no_place_is_refused)
+TEST(invalid_or_busy_listen_address_is_refused)
 {
     static const char *const bad[] = {
         "",      "127.0.0.1",       ":7",   "127.0.0.1:",   "a.host:7", "127.0.0.1:7x",
@@ -519,7 +531,7 @@ TEST(what_is_no_place_is_refused)
     ck_assert_ptr_nonnull(strstr(why, strerror(EADDRINUSE)));
 }
 
-TEST(members_meet_at_a_path_that_a_killed_process_has_left)
+TEST(stale_unix_socket_is_replaced_but_a_live_one_is_not)
 {
     char why[400];
     struct mesh_config config = config_of(&c, 3);
@@ -527,25 +539,25 @@ TEST(members_meet_at_a_path_that_a_killed_process_has_left)
     config.listen = "unix:/tmp/test_mesh.sock";
     for (int i = 0; i < 2; i++) {
         start(&c, &config);
-        know(&a, &c);
+        give_address_of(&a, &c);
         UNTIL(a.ups == i + 1)
         struct member second;
         struct mesh_config same = config_of(&second, 4);
         same.listen = config.listen;
         ck_assert_int_eq(mesh_new(&second.mesh, &same, why, sizeof why), -1);
         ck_assert_int_eq(rename("/tmp/test_mesh.sock", "/tmp/test_mesh.left"), 0);
-        end(&c);
+        stop(&c);
         ck_assert_int_eq(rename("/tmp/test_mesh.left", "/tmp/test_mesh.sock"), 0);
     }
     unlink("/tmp/test_mesh.sock");
 }
 
-TEST(clusters_keep_apart)
+TEST(members_of_different_clusters_do_not_connect)
 {
     struct mesh_config config = config_of(&c, 3);
     config.cluster = 6;
     start(&c, &config);
-    know(&a, &c);
+    give_address_of(&a, &c);
     UNTIL(a.foreign > 0 && c.foreign > 0)
     ck_assert_uint_eq(a.cluster, 6);
     ck_assert_uint_eq(c.cluster, 5);
@@ -553,15 +565,16 @@ TEST(clusters_keep_apart)
     ck_assert_uint_gt(mesh_dropped(c.mesh, MESH_DROP_FOREIGN), 0);
 }
 
-// Two that have none meet; what each becomes a member of is told to the other.
-TEST(a_member_without_a_cluster_meets_any)
+// Two members without a cluster connect. When one of them gets a cluster, it reconnects, so that
+// the handshake carries the cluster to its peer.
+TEST(members_without_a_cluster_connect_until_their_clusters_differ)
 {
     mesh_set_cluster(a.mesh, 0);
     mesh_set_cluster(b.mesh, 0);
-    meet();
+    connect_a_and_b();
     mesh_set_cluster(a.mesh, 5);
     UNTIL(b.ups == 2 && b.cluster == 5)
-    mesh_set_cluster(b.mesh, 5); // as b knew: nothing has to be told
+    mesh_set_cluster(b.mesh, 5); // `a` has already sent this cluster, so `b` does not reconnect
     UNTIL(a.ups == 2)
     ck_assert_int_eq(a.downs, 1);
     mesh_set_cluster(b.mesh, 6);
@@ -569,28 +582,28 @@ TEST(a_member_without_a_cluster_meets_any)
     ck_assert(!mesh_is_up(a.mesh, b.id));
 }
 
-TEST(somebody_else_may_be_at_a_place_now)
+TEST(unexpected_member_at_an_address_is_logged_and_rejected)
 {
-    const char *place = mesh_endpoint(b.mesh);
-    mesh_set_endpoints(a.mesh, 7, &place, 1);
-    UNTIL(a.lines == 1)
-    ck_assert_ptr_nonnull(strstr(a.line, "a different member listens"));
+    const char *address = mesh_endpoint(b.mesh);
+    mesh_set_endpoints(a.mesh, 7, &address, 1);
+    UNTIL(a.log_count == 1)
+    ck_assert_ptr_nonnull(strstr(a.last_log, "a different member listens"));
     ck_assert_int_eq(a.ups + b.ups, 0);
 }
 
-// --- Two connections between the same two --------------------------------------------------------
+// --- Two connections between the same members ----------------------------------------------------
 
-// The one who is to dial knows a wrong place, and the other one waits for long before it dials
-// itself. Then both do at once.
-TEST(two_that_dial_each_other_keep_one_connection)
+// `a` should dial, but has a wrong address, and `b` waits before it dials. Then `a` gets the right
+// address just as the wait of `b` ends, so both dial at once.
+TEST(members_that_dial_each_other_keep_one_connection)
 {
     const char *nowhere = "127.0.0.1:1";
     mesh_set_endpoints(a.mesh, b.id, &nowhere, 1);
-    know(&b, &a);
-    UNTIL(a.lines == 1)
+    give_address_of(&b, &a);
+    UNTIL(a.log_count == 1)
     ck_assert_int_eq(a.ups, 0);
-    pass(5);
-    know(&a, &b);
+    advance_clock(5);
+    give_address_of(&a, &b);
     UNTIL(mesh_is_up(a.mesh, b.id) && mesh_is_up(b.mesh, a.id))
     for (int i = 0; i < 100; i++) {
         uv_run(&loop, UV_RUN_NOWAIT);
@@ -599,17 +612,17 @@ TEST(two_that_dial_each_other_keep_one_connection)
     ck_assert_int_eq(a.ups - a.downs, 1);
     ck_assert_int_eq(b.ups - b.downs, 1);
     uint64_t from_a = b.next, from_b = a.next;
-    post(&a, &b, from_a, 10);
-    post(&b, &a, from_b, 10);
+    send_frame(&a, &b, from_a, 10);
+    send_frame(&b, &a, from_b, 10);
     UNTIL(a.frames == 1 && b.frames == 1)
 }
 
-TEST(who_is_reached_by_nobody_dials_in_the_end)
+TEST(higher_id_dials_after_a_wait_if_it_is_not_dialled)
 {
-    know(&b, &a);
+    give_address_of(&b, &a);
     uv_run(&loop, UV_RUN_NOWAIT);
     ck_assert_int_eq(a.ups, 0);
-    pass(3);
+    advance_clock(3);
     UNTIL(a.ups == 1 && b.ups == 1)
 }
 
@@ -620,31 +633,31 @@ TEST(a_restarted_member_is_accepted_when_its_old_connection_has_ended, .loops = 
 {
     struct member *other = _i == 0 ? &b : &a, *first = _i == 0 ? &a : &b;
     struct mesh_config config = config_of(&c, first->id);
-    meet();
+    connect_a_and_b();
     start(&c, &config);
-    know(&c, other);
-    pass(3); // until the one with the higher id dials
+    give_address_of(&c, other);
+    advance_clock(3); // long enough for the higher id to dial
     UNTIL(c.downs > 0)
     ck_assert_int_eq(other->ups, 1);
     ck_assert_int_eq(other->downs, 0);
-    end(first);
-    pass(3);
+    stop(first);
+    advance_clock(3);
     UNTIL(other->ups == 2 && mesh_is_up(c.mesh, other->id))
     ck_assert_int_eq(other->downs, 1);
     ck_assert_int_eq(c.duplicates, 0);
-    post(&c, other, 0, 10);
+    send_frame(&c, other, 0, 10);
     UNTIL(other->frames == 1)
 }
 
 TEST(a_peer_reports_the_copy_of_a_live_member)
 {
     struct mesh_config config = config_of(&c, a.id);
-    meet();
+    connect_a_and_b();
     start(&c, &config);
-    know(&c, &b);
+    give_address_of(&c, &b);
     UNTIL(c.downs > 0)
-    pass(2);
-    post(&a, &b, 0, 10);
+    advance_clock(2);
+    send_frame(&a, &b, 0, 10);
     UNTIL(c.duplicates > 0)
     ck_assert_uint_gt(mesh_dropped(b.mesh, MESH_DROP_DUPLICATE), 0);
     ck_assert_int_eq(a.duplicates + a.downs + b.downs, 0);
@@ -653,17 +666,17 @@ TEST(a_peer_reports_the_copy_of_a_live_member)
 TEST(a_stopped_copy_does_not_count_against_the_next_process)
 {
     struct mesh_config config = config_of(&c, a.id);
-    meet();
+    connect_a_and_b();
     start(&c, &config);
-    know(&c, &b);
+    give_address_of(&c, &b);
     UNTIL(c.downs > 0)
-    pass(2);
-    post(&a, &b, 0, 10);
+    advance_clock(2);
+    send_frame(&a, &b, 0, 10);
     UNTIL(c.duplicates > 0)
-    end(&c);
+    stop(&c);
     config = config_of(&c, a.id);
     start(&c, &config);
-    know(&c, &b);
+    give_address_of(&c, &b);
     UNTIL(c.downs > 0)
     ck_assert_int_eq(c.duplicates, 0);
 }
@@ -675,7 +688,7 @@ TEST(a_copy_finds_its_original_but_not_itself)
     const char *endpoints[] = {mesh_endpoint(c.mesh), mesh_endpoint(b.mesh), mesh_endpoint(a.mesh)};
     mesh_set_endpoints(c.mesh, c.id, endpoints, 3);
     UNTIL(c.duplicates == 1 && mesh_dropped(a.mesh, MESH_DROP_DUPLICATE) == 1)
-    ck_assert_int_eq(a.duplicates + a.ups + b.ups + c.ups + c.lines, 0);
+    ck_assert_int_eq(a.duplicates + a.ups + b.ups + c.ups + c.log_count, 0);
 }
 
 // --- Addresses -----------------------------------------------------------------------------------
@@ -684,8 +697,8 @@ TEST(a_host_name_is_resolved, .loops = 2)
 {
     char name[64];
     const char *endpoint = name;
-    end(&a);
-    end(&b);
+    stop(&a);
+    stop(&b);
     struct mesh_config of_a = config_of(&a, 1), of_b = config_of(&b, 2);
     of_a.key = of_b.key = _i == 0 ? key : NULL;
     start(&a, &of_a);
@@ -694,8 +707,8 @@ TEST(a_host_name_is_resolved, .loops = 2)
     mesh_set_endpoints(a.mesh, b.id, &endpoint, 1);
     UNTIL(mesh_is_up(a.mesh, b.id))
     ck_assert_ptr_null(mesh_failure(a.mesh, b.id, &endpoint));
-    end(&b);
-    UNTIL(a.lines == 1)
+    stop(&b);
+    UNTIL(a.log_count == 1)
     ck_assert_ptr_nonnull(mesh_failure(a.mesh, b.id, &endpoint));
     ck_assert_str_eq(endpoint, name);
 }
@@ -708,30 +721,30 @@ TEST(the_preferred_port_is_used_if_it_is_free)
     config.preferred_port = (uint16_t)strtoul(strrchr(before, ':') + 1, NULL, 10);
     start(&c, &config);
     ck_assert_str_ne(mesh_endpoint(c.mesh), before);
-    end(&c);
-    end(&b);
+    stop(&c);
+    stop(&b);
     start(&c, &config);
     ck_assert_str_eq(mesh_endpoint(c.mesh), before);
 }
 
-TEST(a_lost_connection_is_made_anew)
+TEST(lost_connection_is_reopened_and_forgetting_the_peer_closes_it)
 {
     struct mesh_config config = config_of(&c, 2);
-    char place[128];
-    meet();
-    snprintf(place, sizeof place, "%s", mesh_endpoint(b.mesh));
-    end(&b);
+    char address[128];
+    connect_a_and_b();
+    snprintf(address, sizeof address, "%s", mesh_endpoint(b.mesh));
+    stop(&b);
     UNTIL(a.downs == 1)
-    config.listen = place;
+    config.listen = address;
     start(&c, &config);
     UNTIL(a.ups == 2 && c.ups == 1)
     mesh_forget(a.mesh, 2);
     UNTIL(c.downs == 1)
-    ck_assert_int_eq(a.downs, 1); // who has said so need not be told
+    ck_assert_int_eq(a.downs, 1); // mesh_forget() causes no on_down at its caller
     ck_assert(!mesh_is_up(a.mesh, 2));
 }
 
-// --- Strangers -----------------------------------------------------------------------------------
+// --- Clients that are not members ----------------------------------------------------------------
 
 static const struct {
     const char *bytes;
@@ -749,39 +762,40 @@ static const struct {
      90},
 };
 
-TEST(garbage_costs_a_count, .loops = sizeof garbage / sizeof *garbage)
+TEST(invalid_handshakes_are_counted_and_logged_once_a_minute,
+     .loops = sizeof garbage / sizeof *garbage)
 {
     static const enum mesh_drop reasons[] = {MESH_DROP_BROKEN, MESH_DROP_BROKEN, MESH_DROP_BROKEN,
                                              MESH_DROP_BROKEN, MESH_DROP_KEY,    MESH_DROP_VERSION};
     enum mesh_drop reason = reasons[_i];
-    meet();
+    connect_a_and_b();
     for (uint64_t i = 1; i <= 20; i++) {
-        int fd = call(port_of(&b));
-        say(fd, garbage[_i].bytes, garbage[_i].len);
+        int fd = connect_to(port_of(&b));
+        write_all(fd, garbage[_i].bytes, garbage[_i].len);
         UNTIL(mesh_dropped(b.mesh, reason) == i)
         ck_assert(is_closed(fd));
         close(fd);
     }
-    ck_assert_int_eq(b.lines, 1);
-    pass(61);
-    int fd = call(port_of(&b));
-    say(fd, garbage[_i].bytes, garbage[_i].len);
-    UNTIL(b.lines == 2)
-    ck_assert_ptr_nonnull(strstr(b.line, "(19 similar messages suppressed)"));
+    ck_assert_int_eq(b.log_count, 1);
+    advance_clock(61);
+    int fd = connect_to(port_of(&b));
+    write_all(fd, garbage[_i].bytes, garbage[_i].len);
+    UNTIL(b.log_count == 2)
+    ck_assert_ptr_nonnull(strstr(b.last_log, "(19 similar messages suppressed)"));
     close(fd);
     ck_assert_int_eq(a.downs + b.downs, 0);
 }
 
-TEST(a_recorded_meeting_opens_nothing)
+TEST(replayed_handshake_is_rejected)
 {
-    uint8_t said[512], answer[125];
-    size_t len = record_meeting(said, sizeof said);
-    ck_assert_uint_eq(len, sizeof answer);
-    meet();
-    int fd = call(port_of(&b));
-    say(fd, said, HANDSHAKE_HELLO_BYTES);
-    hear(fd, answer, sizeof answer);
-    say(fd, said + HANDSHAKE_HELLO_BYTES, len - HANDSHAKE_HELLO_BYTES);
+    uint8_t recording[512], response[125];
+    size_t len = record_handshake(recording, sizeof recording);
+    ck_assert_uint_eq(len, sizeof response);
+    connect_a_and_b();
+    int fd = connect_to(port_of(&b));
+    write_all(fd, recording, HANDSHAKE_HELLO_BYTES);
+    read_all(fd, response, sizeof response);
+    write_all(fd, recording + HANDSHAKE_HELLO_BYTES, len - HANDSHAKE_HELLO_BYTES);
     UNTIL(mesh_dropped(b.mesh, MESH_DROP_BROKEN) == 1)
     ck_assert(is_closed(fd));
     ck_assert_int_eq(b.ups, 2);
@@ -789,35 +803,35 @@ TEST(a_recorded_meeting_opens_nothing)
     close(fd);
 }
 
-TEST(a_greeting_that_is_sent_back_opens_nothing)
+TEST(reflected_hello_is_rejected)
 {
     uint8_t hello[HANDSHAKE_HELLO_BYTES];
-    int fd = overhear(hello);
-    say(fd, hello, sizeof hello);
+    int fd = capture_hello(hello);
+    write_all(fd, hello, sizeof hello);
     UNTIL(mesh_dropped(a.mesh, MESH_DROP_BROKEN) == 1)
     ck_assert(is_closed(fd));
     ck_assert_int_eq(a.ups, 0);
     close(fd);
 }
 
-TEST(who_says_nothing_is_sent_away)
+TEST(silent_client_is_disconnected_after_the_handshake_timeout)
 {
-    int fd = call(port_of(&b));
-    meet();
+    int fd = connect_to(port_of(&b));
+    connect_a_and_b();
     ck_assert(!is_closed(fd));
-    pass(4);
+    advance_clock(4);
     uv_run(&loop, UV_RUN_NOWAIT);
     ck_assert(!is_closed(fd));
-    pass(2);
+    advance_clock(2);
     UNTIL(mesh_dropped(b.mesh, MESH_DROP_SLOW) == 1)
     ck_assert(is_closed(fd));
     ck_assert(mesh_is_up(a.mesh, b.id));
     close(fd);
 }
 
-TEST(a_thousand_strangers_leave_room_for_members)
+TEST(thousand_silent_clients_do_not_lock_out_a_member)
 {
-    static int fds[MANY];
+    static int fds[SILENT_CLIENTS];
     struct rlimit limit;
     getrlimit(RLIMIT_NOFILE, &limit);
     limit.rlim_cur = limit.rlim_max;
@@ -825,25 +839,27 @@ TEST(a_thousand_strangers_leave_room_for_members)
 #ifdef __GLIBC__ // musl has no heap statistics
     size_t before = mallinfo2().uordblks;
 #endif
-    for (int i = 0; i < MANY; i++) {
-        fds[i] = call(port_of(&b));
-        if (i % 100 == 99) { // fewer than the kernel queues
+    for (int i = 0; i < SILENT_CLIENTS; i++) {
+        fds[i] = connect_to(port_of(&b));
+        if (i % 100 == 99) { // accept them before the kernel's backlog is full
             UNTIL(mesh_dropped(b.mesh, MESH_DROP_MANY) + 64 == (uint64_t)i + 1)
         }
     }
 #ifdef __GLIBC__
     ck_assert_uint_lt(mallinfo2().uordblks, before + 200000);
 #endif
-    meet();
-    ck_assert_int_eq(b.lines, 1);
-    for (int i = 0; i < MANY; i++) {
-        ck_assert_int_eq(is_closed(fds[i]), i < MANY - 64 + 1); // one made room for `a`
+    connect_a_and_b();
+    ck_assert_int_eq(b.log_count, 1);
+    for (int i = 0; i < SILENT_CLIENTS; i++) {
+        ck_assert_int_eq(is_closed(fds[i]),
+                         i < SILENT_CLIENTS - 64 + 1); // one more was closed for `a`
         close(fds[i]);
     }
 }
 
-// Its host confirms what came, until it has no more room, and then that it has none.
-TEST(a_member_that_reads_nothing_is_waited_for)
+// `c` stops reading, because its loop does not run. Its kernel still acknowledges the data until
+// the buffer is full, and then reports a zero window, so the host does not count as dead.
+TEST(member_that_stops_reading_stays_connected)
 {
     uv_loop_t idle;
     uint64_t sent = 0;
@@ -851,16 +867,16 @@ TEST(a_member_that_reads_nothing_is_waited_for)
     ck_assert_int_eq(uv_loop_init(&idle), 0);
     config.loop = &idle;
     start(&c, &config);
-    know(&a, &c);
+    give_address_of(&a, &c);
     while (a.ups == 0 || c.ups == 0) {
         uv_run(&loop, UV_RUN_NOWAIT);
         uv_run(&idle, UV_RUN_NOWAIT);
     }
     for (int i = 0; i < 20; i++) {
-        while (post(&a, &c, sent, 100000)) {
+        while (send_frame(&a, &c, sent, 100000)) {
             sent++;
         }
-        pass(2);
+        advance_clock(2);
         uv_run(&loop, UV_RUN_NOWAIT);
     }
     ck_assert_uint_gt(mesh_queued_bytes(a.mesh, c.id), MESH_QUEUE_MAX / 2);
@@ -869,7 +885,7 @@ TEST(a_member_that_reads_nothing_is_waited_for)
         uv_run(&idle, UV_RUN_NOWAIT);
     }
     ck_assert_int_eq(a.downs + c.downs, 0);
-    ck_assert(!c.is_wrong);
+    ck_assert(!c.has_bad_frame);
     mesh_free(c.mesh, on_freed);
     uv_run(&idle, UV_RUN_DEFAULT);
     ck_assert_int_eq(uv_loop_close(&idle), 0);
@@ -877,7 +893,7 @@ TEST(a_member_that_reads_nothing_is_waited_for)
 
 // --- A host that vanishes ------------------------------------------------------------------------
 
-static bool own_network(void)
+static bool enter_network_namespace(void)
 {
     return unshare(geteuid() == 0 ? CLONE_NEWNET : CLONE_NEWUSER | CLONE_NEWNET) == 0;
 }
@@ -893,17 +909,17 @@ static bool has_tcp_info(void)
     return size > sizeof(int);
 }
 
-static void set_cable(bool plugged)
+static void set_loopback_up(bool is_up)
 {
-    struct ifreq request = {.ifr_name = "lo", .ifr_flags = (short)(plugged ? IFF_UP : 0)};
+    struct ifreq request = {.ifr_name = "lo", .ifr_flags = (short)(is_up ? IFF_UP : 0)};
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     ck_assert_int_eq(ioctl(fd, SIOCSIFFLAGS, &request), 0);
     close(fd);
 }
 
-// In a network of its own, whose one interface goes down: nobody is told that a connection has
-// ended.
-TEST(a_host_that_vanishes_is_given_up_and_found_again)
+// The test enters a network namespace and takes its only interface down, so neither end is notified
+// that the connection has broken.
+TEST(connection_to_a_vanished_host_times_out_and_is_reopened)
 {
     if (!has_tcp_info()) {
         printf("skipped: this emulator has no TCP_INFO\n");
@@ -911,26 +927,26 @@ TEST(a_host_that_vanishes_is_given_up_and_found_again)
     }
     int before = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
     bool is_root = geteuid() == 0;
-    if (!own_network()) {
+    if (!enter_network_namespace()) {
         printf("skipped: a network of its own is not allowed here\n");
         close(before);
         return;
     }
-    set_cable(true);
-    end(&a);
-    end(&b);
+    set_loopback_up(true);
+    stop(&a);
+    stop(&b);
     struct mesh_config of_a = config_of(&a, 1), of_b = config_of(&b, 2);
     of_a.ack_timeout_ms = of_b.ack_timeout_ms = 300;
     start(&a, &of_a);
     start(&b, &of_b);
-    meet();
-    set_cable(false);
-    post(&a, &b, 0, 10);
-    post(&b, &a, 0, 10);
+    connect_a_and_b();
+    set_loopback_up(false);
+    send_frame(&a, &b, 0, 10);
+    send_frame(&b, &a, 0, 10);
     uint64_t cut_ms = uv_hrtime() / 1000000;
     UNTIL(a.downs == 1 && b.downs == 1)
     ck_assert_uint_lt(uv_hrtime() / 1000000 - cut_ms, 5000);
-    set_cable(true);
+    set_loopback_up(true);
     UNTIL(a.ups == 2 && b.ups == 2)
     if (is_root) { // other users cannot leave their user namespace, so this test comes last
         ck_assert_int_eq(setns(before, CLONE_NEWNET), 0);
