@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Tests the store: what was told as stored is there after a kill, and after a loss of power at any
-// moment; and a file that is not to be trusted is refused with a sentence. The disk is in memory
-// where it has to fail.
+// Tests the store, the SQLite file in which a member of a strict group keeps its Raft state: its
+// term and vote, the log, and a snapshot. A write that was reported as stored must survive a kill,
+// and a loss of power at any moment. An unusable file must be refused with an explanation.
+//
+// Most tests write a fixed series of transactions, the workload, and compare the file with the
+// expected content. The case "files" uses a temporary directory. The case "disks" uses the
+// in-memory disk of disk.h, which can fail and lose power.
 #include "base/util/hash.h"
 #include "disk.h"
 #include "harness/test.h"
@@ -26,14 +30,14 @@ static struct store_snapshot snapshot;
 static char why[WHY_BYTES];
 static char folder[PATH_BYTES / 2], path[PATH_BYTES];
 
-// --- Tools ---------------------------------------------------------------------------------------
+// --- Helpers -------------------------------------------------------------------------------------
 
 static int open_store(const char *file)
 {
     return store_open(&store, &loop, file, &me, &snapshot, why, sizeof why);
 }
 
-static void on_over(void *context, int error)
+static void on_done(void *context, int error)
 {
     *(int *)context = error;
 }
@@ -43,34 +47,35 @@ static void on_closed(void *context)
     *(int *)context = 0;
 }
 
-static int wait_for(const int *over)
+// Runs the loop until a callback replaces the positive `*result` with 0 or an error.
+static int wait_for(const int *result)
 {
-    while (*over > 0) {
+    while (*result > 0) {
         uv_run(&loop, UV_RUN_ONCE);
     }
-    return *over;
+    return *result;
 }
 
 static int write_batch(const struct store_batch *batch)
 {
-    int over = 1;
-    store_write(store, batch, on_over, &over);
+    int result = 1;
+    store_write(store, batch, on_done, &result);
     ck_assert(store_is_busy(store));
-    return wait_for(&over);
+    return wait_for(&result);
 }
 
-static int prepare(const uint8_t *bytes, size_t len)
+static int prepare_snapshot(const uint8_t *bytes, size_t len)
 {
-    int over = 1;
-    store_prepare_snapshot(store, bytes, len, on_over, &over);
-    return wait_for(&over);
+    int result = 1;
+    store_prepare_snapshot(store, bytes, len, on_done, &result);
+    return wait_for(&result);
 }
 
 static void close_store(void)
 {
-    int over = 1;
-    store_close(store, on_closed, &over);
-    wait_for(&over);
+    int result = 1;
+    store_close(store, on_closed, &result);
+    wait_for(&result);
 }
 
 static void set_up(void)
@@ -106,12 +111,13 @@ static void tear_down_disk(void)
     tear_down();
 }
 
-// --- A member's life, in which the term is the number of the transaction -------------------------
+// --- The workload, in which each transaction has its number as its term --------------------------
 
-// Long enough for SQLite to move what it has written ahead.
-enum { LIFE = 100, LIFE_COUNT = 7770, SNAPSHOT_BYTES = 300 * 1000 };
+// The workload is long enough for SQLite to checkpoint its write-ahead log. WORKLOAD_DISK_OPS is
+// about the number of writes and flushes that it causes.
+enum { WORKLOAD_LEN = 100, WORKLOAD_DISK_OPS = 7770, SNAPSHOT_BYTES = 300 * 1000 };
 
-// What a file has to hold.
+// The expected content of a file. `snapshot` and `last` are log indexes.
 struct content {
     uint64_t term, snapshot, last;
     uint64_t terms[ENTRIES_MAX]; // of the entries, by their index
@@ -131,9 +137,10 @@ static size_t len_of(uint64_t index, uint64_t term)
     return (size_t)((index * 37 + term * 101) % 900);
 }
 
-// Transaction `term` adds up to five entries; each fifth one replaces two that were there, each
-// twelfth one brings a snapshot of all but the last six.
-static void live(struct content *c, uint64_t term, struct store_batch *batch)
+// Builds transaction `term`, and updates the expected content. Each transaction writes up to five
+// entries. Every fifth first removes the last two entries, and every twelfth adds a snapshot of all
+// entries but the last six.
+static void next_transaction(struct content *c, uint64_t term, struct store_batch *batch)
 {
     static struct store_entry entries[8];
     static uint8_t bytes[8][1000];
@@ -162,24 +169,26 @@ static void live(struct content *c, uint64_t term, struct store_batch *batch)
     }
 }
 
-static void live_until(struct content *c, uint64_t term)
+// Computes the expected content after transaction `term`, without writing anything.
+static void expect_after(struct content *c, uint64_t term)
 {
     struct store_batch batch;
     *c = (struct content){0};
     for (uint64_t i = 1; i <= term; i++) {
-        live(c, i, &batch);
+        next_transaction(c, i, &batch);
     }
 }
 
-// Lives on until its end, or until the store fails. Returns the last transaction that was stored.
-static uint64_t run_life(struct content *c, uint64_t end)
+// Continues the workload up to transaction `end`, or until the store fails. Returns the last
+// transaction that was stored.
+static uint64_t run_workload(struct content *c, uint64_t end)
 {
     struct store_batch batch;
     for (uint64_t term = c->term + 1; term <= end; term++) {
-        live(c, term, &batch);
+        next_transaction(c, term, &batch);
         if (batch.snapshot != NULL) {
             fill(snapshot_bytes, sizeof snapshot_bytes, c->snapshot);
-            if (prepare(snapshot_bytes, sizeof snapshot_bytes) != 0) {
+            if (prepare_snapshot(snapshot_bytes, sizeof snapshot_bytes) != 0) {
                 return term - 1;
             }
         }
@@ -190,10 +199,10 @@ static uint64_t run_life(struct content *c, uint64_t end)
     return end;
 }
 
-// --- What a file holds ---------------------------------------------------------------------------
+// --- Comparing a file with the expected content --------------------------------------------------
 
-struct reading {
-    const struct content *wanted;
+struct comparison {
+    const struct content *expected;
     uint64_t next;
     size_t len;
     bool is_same;
@@ -201,10 +210,10 @@ struct reading {
 
 static void on_entry(void *context, const struct store_entry *entry)
 {
-    struct reading *r = context;
+    struct comparison *r = context;
     uint8_t bytes[1000];
     uint64_t index = r->next++;
-    uint64_t term = r->wanted->terms[index];
+    uint64_t term = r->expected->terms[index];
     size_t len = len_of(index, term);
     fill(bytes, len, index);
     r->is_same = r->is_same && entry->index == index && entry->term == term &&
@@ -214,15 +223,15 @@ static void on_entry(void *context, const struct store_entry *entry)
 
 static void on_part(void *context, const uint8_t *bytes, size_t len)
 {
-    struct reading *r = context;
+    struct comparison *r = context;
     r->is_same = r->is_same && r->len + len <= sizeof snapshot_bytes &&
                  memcmp(bytes, snapshot_bytes + r->len, len) == 0;
     r->len += len;
 }
 
-static bool holds(const struct content *c)
+static bool store_matches(const struct content *c)
 {
-    struct reading r = {.wanted = c, .next = c->snapshot + 1, .is_same = true};
+    struct comparison r = {.expected = c, .next = c->snapshot + 1, .is_same = true};
     fill(snapshot_bytes, sizeof snapshot_bytes, c->snapshot);
     return me.term == c->term && me.vote == c->term % 3 && snapshot.index == c->snapshot &&
            snapshot.term == c->terms[c->snapshot] && store_read_log(store, on_entry, &r) == 0 &&
@@ -230,7 +239,7 @@ static bool holds(const struct content *c)
            r.len == (c->snapshot > 0 ? sizeof snapshot_bytes : 0) && r.is_same;
 }
 
-// --- A file --------------------------------------------------------------------------------------
+// --- Writing and reading a file ------------------------------------------------------------------
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
 CASE("files");
@@ -242,57 +251,57 @@ TEST(a_new_file_has_no_member)
     ck_assert_uint_eq(me.id, 0);
     ck_assert_uint_eq(snapshot.index, 0);
     ck_assert_int_eq(stat(path, &metadata), 0);
-    ck_assert_uint_eq(metadata.st_mode & 0777, 0600); // and nobody else reads it
+    ck_assert_uint_eq(metadata.st_mode & 0777, 0600); // only the owner may read it
     close_store();
 }
 
-TEST(what_is_stored_is_there_again)
+TEST(stored_content_is_read_back_after_reopening)
 {
     static struct content c;
     ck_assert_int_eq(open_store(path), 0);
-    ck_assert_uint_eq(run_life(&c, LIFE), LIFE);
+    ck_assert_uint_eq(run_workload(&c, WORKLOAD_LEN), WORKLOAD_LEN);
     close_store();
     ck_assert_int_eq(open_store(path), 0);
     ck_assert_uint_eq(me.id, 7);
     ck_assert_uint_eq(me.cluster, 9);
     ck_assert_uint_eq(snapshot.members_len, 3);
     ck_assert_mem_eq(snapshot.members, "abc", 3);
-    ck_assert(holds(&c));
+    ck_assert(store_matches(&c));
     close_store();
 }
 
-TEST(a_snapshot_without_a_batch_counts_for_nothing)
+TEST(prepared_snapshot_is_ignored_unless_a_batch_commits_it)
 {
     static struct content c;
     ck_assert_int_eq(open_store(path), 0);
-    run_life(&c, 14);
+    run_workload(&c, 14);
     memset(snapshot_bytes, 1, sizeof snapshot_bytes);
-    ck_assert_int_eq(prepare(snapshot_bytes, sizeof snapshot_bytes), 0);
+    ck_assert_int_eq(prepare_snapshot(snapshot_bytes, sizeof snapshot_bytes), 0);
     close_store();
     ck_assert_int_eq(open_store(path), 0);
-    ck_assert(holds(&c));
-    ck_assert_uint_eq(run_life(&c, 26), 26);
+    ck_assert(store_matches(&c));
+    ck_assert_uint_eq(run_workload(&c, 26), 26);
     close_store();
     ck_assert_int_eq(open_store(path), 0);
-    ck_assert(holds(&c));
+    ck_assert(store_matches(&c));
     close_store();
 }
 
-// As after `reset --delete`.
-TEST(everything_can_be_forgotten_in_one_transaction)
+// `reset --delete` writes such a transaction.
+TEST(one_transaction_can_erase_the_whole_store)
 {
     static struct content c;
     const struct store_metadata nobody = {0};
     const struct store_snapshot none = {0};
     ck_assert_int_eq(open_store(path), 0);
-    run_life(&c, 14);
+    run_workload(&c, 14);
     ck_assert_int_eq(
         write_batch(&(struct store_batch){.me = &nobody, .from = 1, .snapshot = &none}), 0);
     close_store();
     ck_assert_int_eq(open_store(path), 0);
     c = (struct content){0};
-    ck_assert(holds(&c));
-    ck_assert_uint_eq(run_life(&c, 14), 14);
+    ck_assert(store_matches(&c));
+    ck_assert_uint_eq(run_workload(&c, 14), 14);
     close_store();
 }
 
@@ -328,113 +337,115 @@ TEST(a_write_need_not_wait_for_a_snapshot)
     int prepared = 1;
     struct store_entry entry = {.term = 1, .data = bytes, .len = 10};
     ck_assert_int_eq(open_store(path), 0);
-    store_prepare_snapshot(store, bytes, sizeof bytes, on_over, &prepared);
+    store_prepare_snapshot(store, bytes, sizeof bytes, on_done, &prepared);
     while (prepared > 0) {
         entry.index++;
         ck_assert_int_eq(write_batch(&(struct store_batch){.entries = &entry, .count = 1}), 0);
     }
     ck_assert_int_eq(prepared, 0);
-    ck_assert_uint_ge(entry.index, 16); // of 32 pieces, between which there is a turn each
+    // The snapshot is written in 32 pieces, and a write can run between any two of them.
+    ck_assert_uint_ge(entry.index, 16);
     close_store();
 }
 
-TEST(a_copy_is_made_while_writes_go_on)
+TEST(backup_during_writes_is_consistent)
 {
-    static struct content c, then;
+    static struct content c, copied;
     char copy[PATH_BYTES + 8];
-    int over = 1;
+    int result = 1;
     snprintf(copy, sizeof copy, "%s.copy", path);
     ck_assert_int_eq(open_store(path), 0);
-    run_life(&c, 20);
-    store_backup(store, copy, on_over, &over);
+    run_workload(&c, 20);
+    store_backup(store, copy, on_done, &result);
     uint64_t end = 20;
-    while (over > 0) {
-        run_life(&c, ++end);
+    while (result > 0) {
+        run_workload(&c, ++end);
     }
-    ck_assert_int_eq(over, 0);
-    over = 1;
-    store_backup(store, copy, on_over, &over);
-    ck_assert_int_eq(wait_for(&over), -1);
+    ck_assert_int_eq(result, 0);
+    result = 1;
+    store_backup(store, copy, on_done, &result);
+    ck_assert_int_eq(wait_for(&result), -1);
     ck_assert_ptr_nonnull(strstr(store_error(store), "the file already exists"));
-    ck_assert_uint_eq(run_life(&c, end + 1), end + 1); // it is as good as before
+    ck_assert_uint_eq(run_workload(&c, end + 1), end + 1); // the store still works
     close_store();
     ck_assert_int_eq(open_store(copy), 0);
     ck_assert_uint_ge(me.term, 20);
-    live_until(&then, me.term);
-    ck_assert(holds(&then));
+    expect_after(&copied, me.term);
+    ck_assert(store_matches(&copied));
     close_store();
 }
 
-TEST(a_store_can_be_closed_while_it_works)
+TEST(close_cancels_a_running_backup_and_snapshot)
 {
     static uint8_t bytes[4 * 1024 * 1024];
     static struct content c;
     char copy[PATH_BYTES + 8];
-    int over = 1, closed = 1;
+    int result = 1, closed = 1;
     snprintf(copy, sizeof copy, "%s.copy", path);
     ck_assert_int_eq(open_store(path), 0);
-    run_life(&c, 14);
-    ck_assert_int_eq(prepare(bytes, sizeof bytes), 0);
-    store_backup(store, copy, on_over, &over);
-    store_prepare_snapshot(store, bytes, sizeof bytes, on_over, &over);
+    run_workload(&c, 14);
+    ck_assert_int_eq(prepare_snapshot(bytes, sizeof bytes), 0);
+    store_backup(store, copy, on_done, &result);
+    store_prepare_snapshot(store, bytes, sizeof bytes, on_done, &result);
     store_close(store, on_closed, &closed);
     wait_for(&closed);
-    ck_assert_int_eq(over, 1);
+    ck_assert_int_eq(result, 1);
     ck_assert_int_ne(access(copy, F_OK), 0);
     ck_assert_int_eq(open_store(path), 0);
-    ck_assert(holds(&c));
+    ck_assert(store_matches(&c));
     close_store();
 }
 
-// Lives on in a process of its own, which tells of each transaction when it is stored.
-static void live_and_tell(struct content *c, int out)
+// Runs the workload in a child process, and writes the number of each stored transaction to `out`.
+static void run_writer(struct content *c, int out)
 {
     ck_assert_int_eq(uv_loop_fork(&loop), 0);
     ck_assert_int_eq(open_store(path), 0);
     for (;;) {
-        uint64_t stored = run_life(c, c->term + 1);
+        uint64_t stored = run_workload(c, c->term + 1);
         ck_assert_int_eq(write(out, &stored, sizeof stored), sizeof stored);
     }
 }
 
-// Kills such a process after some transactions. Returns the last one that it told of.
-static uint64_t kill_a_life(struct content *c, int transactions)
+// Starts a writer process, and kills it after some transactions. Returns the last transaction that
+// the writer reported as stored.
+static uint64_t kill_writer(struct content *c, int transactions)
 {
-    int news[2];
+    int reports[2];
     uint64_t stored = c->term;
-    ck_assert_int_eq(pipe(news), 0);
+    ck_assert_int_eq(pipe(reports), 0);
     pid_t child = fork();
     if (child == 0) {
-        live_and_tell(c, news[1]);
+        run_writer(c, reports[1]);
     }
-    close(news[1]);
+    close(reports[1]);
     for (int i = 0; i < transactions; i++) {
-        ck_assert_int_eq(read(news[0], &stored, sizeof stored), sizeof stored);
+        ck_assert_int_eq(read(reports[0], &stored, sizeof stored), sizeof stored);
     }
     kill(child, SIGKILL);
-    while (read(news[0], &stored, sizeof stored) > 0) {
+    while (read(reports[0], &stored, sizeof stored) > 0) {
     }
-    close(news[0]);
+    close(reports[0]);
     ck_assert_int_eq(waitpid(child, NULL, 0), child);
     return stored;
 }
 
-TEST(a_killed_process_has_stored_what_it_told_of)
+TEST(acknowledged_transactions_survive_a_kill)
 {
     static struct content c;
     for (int i = 0; i < 12; i++) {
-        uint64_t stored = kill_a_life(&c, 1 + i * 5 % 7);
+        uint64_t stored = kill_writer(&c, 1 + i * 5 % 7);
         ck_assert_int_eq(open_store(path), 0);
         ck_assert(me.term == stored || me.term == stored + 1);
-        live_until(&c, me.term);
-        ck_assert(holds(&c));
+        expect_after(&c, me.term);
+        ck_assert(store_matches(&c));
         close_store();
     }
 }
 
-// --- Files that are not to be trusted ------------------------------------------------------------
+// --- Unusable files ------------------------------------------------------------------------------
 
-static void change(const char *sql)
+static void run_sql(const char *sql)
 {
     sqlite3 *handle;
     ck_assert_int_eq(sqlite3_open(path, &handle), SQLITE_OK);
@@ -467,7 +478,7 @@ static void make_text(void)
 
 static void make_foreign(void)
 {
-    change("CREATE TABLE notes (text)");
+    run_sql("CREATE TABLE notes (text)");
 }
 
 static void make_store(void)
@@ -475,17 +486,17 @@ static void make_store(void)
     static struct content c;
     c = (struct content){0};
     ck_assert_int_eq(open_store(path), 0);
-    run_life(&c, 14);
+    run_workload(&c, 14);
     close_store();
 }
 
 static void make_newer(void)
 {
     make_store();
-    change("PRAGMA user_version = 7");
+    run_sql("PRAGMA user_version = 7");
 }
 
-// Root may write everything, unless its thread acts for somebody else.
+// Root ignores the file's mode, so the thread also takes the file system identity of `nobody`.
 static void make_unwritable(void)
 {
     make_store();
@@ -493,7 +504,7 @@ static void make_unwritable(void)
     setfsuid(65534);
 }
 
-static void make_homeless(void)
+static void make_path_without_directory(void)
 {
     snprintf(path, sizeof path, "%s/no/g.db", folder);
 }
@@ -503,7 +514,7 @@ static const struct {
     const char *why, *sqlite;
 } bad_files[] = {
     {make_folder, "cannot open the database; use a regular file", "Is a directory"},
-    {make_homeless, "cannot open the database; use a regular file", "No such file"},
+    {make_path_without_directory, "cannot open the database; use a regular file", "No such file"},
     {make_text, "the file is not a store", "file is not a database"},
     {make_foreign, "the database belongs to another program; use an existing store", ""},
     {make_newer, "the store is from a newer version: its format is 7, and this version supports 2",
@@ -512,7 +523,7 @@ static const struct {
      "attempt to write a readonly database"},
 };
 
-TEST(a_bad_file_is_refused_with_a_sentence, .loops = sizeof bad_files / sizeof *bad_files)
+TEST(unusable_file_is_refused_with_an_explanation, .loops = sizeof bad_files / sizeof *bad_files)
 {
     bad_files[_i].make();
     ck_assert_int_eq(open_store(path), -1);
@@ -525,15 +536,15 @@ TEST(a_file_of_another_program_is_left_as_it_is)
 {
     struct stat before, after;
     make_foreign();
-    change("PRAGMA journal_mode = WAL");
+    run_sql("PRAGMA journal_mode = WAL");
     ck_assert_int_eq(stat(path, &before), 0);
     ck_assert_int_eq(open_store(path), -1);
     ck_assert_int_eq(stat(path, &after), 0);
     ck_assert_int_eq(before.st_mtim.tv_nsec, after.st_mtim.tv_nsec);
 }
 
-// The other one has the file until it is killed.
-TEST(two_processes_never_have_one_file)
+// The child process keeps the file open until it is killed.
+TEST(open_store_is_locked_against_a_second_process)
 {
     int ready[2], status;
     char is_open;
@@ -556,7 +567,7 @@ TEST(two_processes_never_have_one_file)
     close(ready[1]);
 }
 
-// Each takes something away that the log or the snapshot needs.
+// Each statement removes or alters something that the store needs.
 static const char *const damages[] = {
     "DELETE FROM log WHERE i = (SELECT max(i) - 1 FROM log)",
     "DELETE FROM log WHERE i <= (SELECT i + 1 FROM snapshot)",
@@ -598,7 +609,7 @@ static void ignore_part(void *context, const uint8_t *bytes, size_t len)
 TEST(a_damaged_file_is_refused, .loops = sizeof damages / sizeof *damages)
 {
     make_store();
-    change(damages[_i]);
+    run_sql(damages[_i]);
     if (open_store(path) != 0) {
         ck_assert_msg(strstr(why, "(SQLite: ") != NULL ||
                           strstr(why, "the store is corrupt: ") == why,
@@ -634,10 +645,10 @@ TEST(a_flipped_bit_is_refused_or_harmless)
 {
     static uint8_t bytes[2 * SNAPSHOT_BYTES];
     static struct content c;
-    const char *preference = getenv("FLIPS");
-    long flips = preference != NULL ? strtol(preference, NULL, 10) : 200, refused = 0;
+    const char *setting = getenv("FLIPS");
+    long flips = setting != NULL ? strtol(setting, NULL, 10) : 200, refused = 0;
     make_store();
-    live_until(&c, 14);
+    expect_after(&c, 14);
     FILE *file = fopen(path, "r");
     ck_assert_ptr_nonnull(file);
     size_t len = fread(bytes, 1, sizeof bytes, file);
@@ -651,7 +662,7 @@ TEST(a_flipped_bit_is_refused_or_harmless)
         put_file(bytes, len);
         bytes[at] ^= (uint8_t)(1U << random % 8);
         bool is_open = open_store(path) == 0, is_accepted = is_open && is_readable();
-        ck_assert_msg(!is_accepted || holds(&c), "byte %zu, bit %d", at, (int)(random % 8));
+        ck_assert_msg(!is_accepted || store_matches(&c), "byte %zu, bit %d", at, (int)(random % 8));
         refused += !is_accepted;
         if (is_open) {
             close_store();
@@ -665,14 +676,14 @@ TEST(a_damaged_store_is_set_aside)
     char aside[PATH_BYTES + 8];
     snprintf(aside, sizeof aside, "%s.damaged", path);
     make_store();
-    change("UPDATE log SET term = term + 1");
+    run_sql("UPDATE log SET term = term + 1");
     ck_assert_int_eq(open_store(path), 0);
     ck_assert(!is_readable() && store_is_damaged(store));
     ck_assert_int_eq(store_salvage(store, path, &(struct store_batch){.me = &me}), 0);
     ck_assert_int_eq(write_batch(&(struct store_batch){.me = &me}), 0);
     close_store();
     ck_assert_int_eq(open_store(path), 0);
-    ck_assert(me.id == 7 && holds(&(struct content){.term = 14}));
+    ck_assert(me.id == 7 && store_matches(&(struct content){.term = 14}));
     close_store();
     ck_assert_int_eq(open_store(aside), 0);
     ck_assert(!is_readable());
@@ -710,7 +721,7 @@ static void flip_bit(const char *name, long offset)
     fclose(file);
 }
 
-// The kinds of a last transaction, after three entries of term 1.
+// Each kind of transaction that can be the last before a crash. It follows three entries of term 1.
 static const struct store_metadata first_term = {.id = 7, .cluster = 9, .term = 1};
 static const struct store_metadata voted = {.id = 7, .cluster = 9, .term = 1, .vote = 3};
 static const struct store_entry four[] = {{.index = 1, .term = 1},
@@ -742,6 +753,7 @@ static void crash_after(const struct store_batch *last)
     ck_assert(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }
 
+// Returns whether the store, when opened, finds that it has lost committed transactions.
 static bool opens_behind(void)
 {
     ck_assert_msg(open_store(path) == 0, "%s", why);
@@ -824,76 +836,79 @@ static const struct {
     {SQLITE_IOERR_FSYNC, "cannot read or write the database (SQLite: disk I/O error)"},
 };
 
-// After a flush that has failed the next one may succeed, though what it should flush is lost.
-TEST(a_store_that_has_failed_writes_no_more, .loops = sizeof failures / sizeof *failures)
+// After a failed flush, the next flush may succeed although the data is lost. So the store must not
+// touch the disk again.
+TEST(store_stops_writing_after_a_disk_failure, .loops = sizeof failures / sizeof *failures)
 {
     static struct content c;
     ck_assert_int_eq(open_store("g"), 0);
     c = (struct content){0};
-    run_life(&c, 5);
+    run_workload(&c, 5);
     disk_fail_at(disk_count() + 2, failures[_i].code);
-    ck_assert_uint_eq(run_life(&c, 20), 5);
+    ck_assert_uint_eq(run_workload(&c, 20), 5);
     ck_assert_str_eq(store_error(store), failures[_i].why);
     disk_survive_kill();
     long count = disk_count();
     ck_assert_int_eq(write_batch(&(struct store_batch){.me = &me}), -1);
-    ck_assert_int_eq(prepare(snapshot_bytes, 10), -1);
+    ck_assert_int_eq(prepare_snapshot(snapshot_bytes, 10), -1);
     ck_assert_str_eq(store_error(store), failures[_i].why);
     close_store();
     ck_assert_int_eq(disk_count(), count);
 }
 
-// Lives until the disk fails at `count`, loses the power, and opens what is left. Whether that is
-// what was stored last, or what was about to be.
-static bool survives(long at, unsigned seed)
+// Runs the workload until disk operation `at` fails, cuts the power, and reopens the file. Returns
+// whether the file has the last stored transaction or the interrupted one, and accepts new writes.
+static bool survives_power_loss(long at, unsigned seed)
 {
     static struct content c, left;
     uint64_t stored = 0;
     c = (struct content){0};
     disk_fail_at(at, SQLITE_IOERR);
     if (open_store("g") == 0) {
-        stored = run_life(&c, LIFE);
+        stored = run_workload(&c, WORKLOAD_LEN);
         close_store();
     }
     disk_lose_power(seed);
     ck_assert_msg(open_store("g") == 0, "%s", why);
     ck_assert_msg(store_is_behind(store) == (me.id != 0 && me.term < stored), "power lost at %ld",
                   at);
-    live_until(&left, me.term);
-    bool is_good = (me.term == stored || me.term == stored + 1) && holds(&left) &&
-                   run_life(&left, me.term + 14) == me.term + 14;
+    expect_after(&left, me.term);
+    bool is_good = (me.term == stored || me.term == stored + 1) && store_matches(&left) &&
+                   run_workload(&left, me.term + 14) == me.term + 14;
     close_store();
     return is_good;
 }
 
-// Moments spread over a life. MOMENTS=7770 in the environment has all.
-TEST(a_loss_of_power_takes_nothing_that_was_stored)
+// The power fails at 30 moments, spread over the workload. MOMENTS=7770 in the environment tries
+// every moment.
+TEST(acknowledged_transactions_survive_a_loss_of_power)
 {
-    const char *preference = getenv("MOMENTS");
-    long moments = preference != NULL ? strtol(preference, NULL, 10) : 30;
+    const char *setting = getenv("MOMENTS");
+    long moments = setting != NULL ? strtol(setting, NULL, 10) : 30;
     for (long i = 0; i < moments; i++) {
-        long at = 1 + i * LIFE_COUNT / moments;
-        ck_assert_msg(survives(at, (unsigned)at), "power lost at %ld", at);
+        long at = 1 + i * WORKLOAD_DISK_OPS / moments;
+        ck_assert_msg(survives_power_loss(at, (unsigned)at), "power lost at %ld", at);
         disk_tear_down();
         disk_set_up();
     }
 }
 
-TEST(that_would_be_seen_on_a_disk_that_does_not_flush)
+// A control: the check for lost transactions must fail on a disk that ignores flushes.
+TEST(disk_that_ignores_flushes_fails_the_power_loss_check)
 {
     int lost = 0;
     for (long at = 100; at < 700; at += 60) {
         disk_lie();
-        lost += !survives(at, 0);
+        lost += !survives_power_loss(at, 0);
         disk_tear_down();
         disk_set_up();
     }
     ck_assert_int_ge(lost, 6);
 }
 
-// A killed process leaves what it has written and not flushed to the system. Who reads it and
-// believes it must not lose it with the power.
-TEST(what_a_killed_process_has_left_is_flushed_before_it_is_believed)
+// A killed process leaves unflushed writes in the kernel's cache. The next process reads them and
+// relies on them, so a later loss of power must not take them away.
+TEST(open_flushes_the_writes_of_a_killed_process)
 {
     static struct content c;
     int unflushed = 0;
@@ -901,17 +916,17 @@ TEST(what_a_killed_process_has_left_is_flushed_before_it_is_believed)
         c = (struct content){0};
         ck_assert_int_eq(open_store("g"), 0);
         disk_fail_at(at, SQLITE_IOERR);
-        uint64_t stored = run_life(&c, LIFE);
+        uint64_t stored = run_workload(&c, WORKLOAD_LEN);
         close_store();
         disk_survive_kill();
         ck_assert_int_eq(open_store("g"), 0);
-        uint64_t believed = me.term;
-        unflushed += believed > stored;
+        uint64_t term_after_kill = me.term;
+        unflushed += term_after_kill > stored;
         disk_fail_at(0, SQLITE_IOERR);
         close_store();
         disk_lose_power(0);
         ck_assert_int_eq(open_store("g"), 0);
-        ck_assert_uint_eq(me.term, believed);
+        ck_assert_uint_eq(me.term, term_after_kill);
         close_store();
         disk_tear_down();
         disk_set_up();
@@ -921,8 +936,9 @@ TEST(what_a_killed_process_has_left_is_flushed_before_it_is_believed)
 
 // --- Pauses --------------------------------------------------------------------------------------
 
-// What a transaction reads and writes; those that move what SQLite has written ahead are none.
-TEST(a_long_log_goes_little_by_little)
+// A snapshot makes 8,000 entries obsolete. Deleting them at once would stall a write, so the test
+// bounds the disk traffic of each transaction. No checkpoint falls into these transactions.
+TEST(obsolete_log_is_deleted_in_small_steps)
 {
     enum { BATCH = 1000, LOG = 8 * BATCH, ROUNDS = 100 };
     static struct store_entry entries[BATCH];
@@ -938,7 +954,7 @@ TEST(a_long_log_goes_little_by_little)
     ck_assert_int_eq(open_store("g"), 0);
     const struct store_snapshot metadata = {.index = LOG, .term = 1};
     size_t most = 0, last = 0;
-    ck_assert_int_eq(prepare(bytes, sizeof bytes), 0);
+    ck_assert_int_eq(prepare_snapshot(bytes, sizeof bytes), 0);
     for (uint64_t i = 1; i <= ROUNDS; i++) {
         const struct store_entry entry = {LOG + i, 1, 0, bytes, sizeof bytes};
         const struct store_batch batch = {
@@ -949,26 +965,25 @@ TEST(a_long_log_goes_little_by_little)
         most = last > most ? last : most;
     }
     ck_assert_uint_le(most, 16 * 4200);
-    ck_assert_uint_le(last, 2 * 4200); // and nothing is left of it
+    ck_assert_uint_le(last, 2 * 4200); // the deletion has finished
     close_store();
 }
 
-// --- Migration and size
-// ---------------------------------------------------------------------------
+// --- Migration and size --------------------------------------------------------------------------
 
 // Writes a store as release 0.2.0 did.
 static void make_format_1(struct content *c)
 {
     ck_assert_int_eq(open_store("g"), 0);
     *c = (struct content){0};
-    run_life(c, 11);
+    run_workload(c, 11);
     close_store();
     snprintf(path, sizeof path, "./g");
-    change("PRAGMA locking_mode = EXCLUSIVE; PRAGMA temp_store = MEMORY;"
-           "ALTER TABLE me DROP sum; ALTER TABLE log DROP sum; ALTER TABLE snapshot DROP sum;"
-           "ALTER TABLE part DROP sum; DROP TABLE meta; PRAGMA user_version = 1;"
-           "PRAGMA journal_mode = DELETE; PRAGMA page_size = 4096;"
-           "VACUUM; PRAGMA journal_mode = WAL");
+    run_sql("PRAGMA locking_mode = EXCLUSIVE; PRAGMA temp_store = MEMORY;"
+            "ALTER TABLE me DROP sum; ALTER TABLE log DROP sum; ALTER TABLE snapshot DROP sum;"
+            "ALTER TABLE part DROP sum; DROP TABLE meta; PRAGMA user_version = 1;"
+            "PRAGMA journal_mode = DELETE; PRAGMA page_size = 4096;"
+            "VACUUM; PRAGMA journal_mode = WAL");
 }
 
 TEST(a_migration_survives_a_loss_of_power)
@@ -984,7 +999,7 @@ TEST(a_migration_survives_a_loss_of_power)
         }
         disk_lose_power((unsigned)step);
         ck_assert_msg(open_store("g") == 0, "step %ld: %s", step, why);
-        ck_assert_msg(holds(&c), "step %ld", step);
+        ck_assert_msg(store_matches(&c), "step %ld", step);
         close_store();
         disk_tear_down();
         disk_set_up();
@@ -1000,8 +1015,8 @@ TEST(a_mostly_empty_file_shrinks)
     static struct content c;
     struct stat status;
     ck_assert_int_eq(open_store(path), 0);
-    ck_assert_int_eq(prepare(bytes, sizeof bytes), 0);
-    run_life(&c, 12);
+    ck_assert_int_eq(prepare_snapshot(bytes, sizeof bytes), 0);
+    run_workload(&c, 12);
     store_tidy(store, sizeof bytes);
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_int_eq(stat(path, &status), 0);
@@ -1012,6 +1027,6 @@ TEST(a_mostly_empty_file_shrinks)
     ck_assert_int_lt(status.st_size, 2 * (long)SNAPSHOT_BYTES);
     close_store();
     ck_assert_int_eq(open_store(path), 0);
-    ck_assert(holds(&c));
+    ck_assert(store_matches(&c));
     close_store();
 }
