@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: MIT
-// A member's objects for tests: calls and answers as JSON. At its end each host shows what is to
-// hold after any test: another member that applies the same log, and one that loads a snapshot of
-// its middle and applies the rest, have the same state to the byte; and all memory was given back.
+// The fixture for tests of a strict group's shared objects, such as counters, queues and locks. A
+// host is one member without Raft: it appends each command to its own log and applies it at once.
+// Arguments and responses are written in JSON.
+//
+// host_end() checks after each test that all memory is freed, and that two other members reach the
+// same state, byte for byte. One applies the whole log. The other loads a snapshot from the middle
+// of the log, and applies the rest. A host with a custom object skips that comparison.
 #ifndef TESTS_OBJECTS_HOST_H
 #define TESTS_OBJECTS_HOST_H
 
@@ -17,49 +21,56 @@ struct host_entry {
 struct host {
     struct objects *objects;
     size_t bytes_max;
-    unsigned blocks, allocations; // blocks there are; calls for more memory
-    struct host_entry *log;       // the entry at index i + 1
+    unsigned blocks, allocations; // live memory blocks; calls that allocated or resized one
+    struct host_entry *log;       // log[i] is the entry with index i + 1
     uint64_t entries;
-    uint64_t session;                     // whose calls host_call() makes
-    uint64_t numbers[HOST_ENTRIES_MAX];   // the last number of the session with this id
-    uint64_t confirmed, late_ack;         // of the next call; 0: all answers before it
-    char answer[70000];                   // the last one of the present call
-    char told[HOST_TOLD_MAX];             // other answers, and changes
-    const struct objects_custom_ops *ops; // of an object "own"
+    uint64_t session;                   // the session that host_call() uses
+    uint64_t numbers[HOST_ENTRIES_MAX]; // the last call number, by session id
+    // The acknowledgements in the next call; see struct objects_call. If `confirmed` is 0, the call
+    // acknowledges all earlier responses.
+    uint64_t confirmed, late_ack;
+    char answer[70000];                   // the response to the latest call
+    char told[HOST_TOLD_MAX];             // other responses and changes; see host_told()
+    const struct objects_custom_ops *ops; // of a custom object named "own"; NULL: none
     void *own;
 };
 
 void host_begin(struct host *host);
 void host_end(struct host *host);
 
-// Opens a session, whose calls host_call() makes from now on.
+// Opens a session, which host_call() uses from now on. Returns its id, which is its log index.
 uint64_t host_open(struct host *host, const char *node);
 void host_apply(struct host *host, const uint8_t *bytes, size_t len);
 
-// Returns what the call has come to: "done 3", "none". `arguments`: an array in JSON.
+// Applies a call, and returns its result and value, such as "done 3" or "none". Returns "refused"
+// if the call cannot be encoded. `arguments` is a JSON array.
 const char *host_call(struct host *host, const char *object, const char *operation,
                       const char *arguments);
-// The bytes of such a call; returns their length.
+// Encodes a call with the given number without applying it. Returns its length.
 size_t host_command(const struct host *host, uint8_t *bytes, uint64_t number, const char *object,
                     const char *operation, const char *arguments);
-// The same without an entry.
+// Runs a read-only operation without a log entry, and returns its result as host_call() does.
 const char *host_peek(struct host *host, const char *object, const char *operation,
                       const char *arguments);
-// What was told since this was last asked for, but for answers to host_call(): "2#1 done 5; list/a;
-// ".
+// Returns and clears the record of changes, and of responses that host_call() has not returned. In
+// "2#1 done 5; list/a; ", call 1 of session 2 got the response "done 5", and then list/a changed.
+// Call number 0 stands for the session itself.
 const char *host_told(struct host *host);
 
-// A snapshot, written in pieces of this size; the caller frees it.
+// Writes the snapshot that objects_save_begin() has begun, in pieces of `piece` bytes. The caller
+// frees the result.
 uint8_t *host_save(struct objects *objects, size_t piece, size_t *len);
 bool host_load(struct objects *objects, const uint8_t *bytes, size_t len, size_t piece);
-// Objects that know nobody; their memory counts for the host.
+// Creates the empty objects of another member, without callbacks. Their memory counts as the
+// host's.
 struct objects *host_another(struct host *host);
 
-// JSON as CBOR, as a user's encoder might write it; and back.
+// These convert JSON to CBOR, as a user's encoder might write it, and back.
 size_t host_cbor(const char *json, uint8_t *bytes, size_t size);
 void host_json(const uint8_t *bytes, size_t len, char *text, size_t size);
 
-// A call after another, and what it comes to. The last one has no object.
+// A call and its expected response. host_run() makes the calls in order, up to a step whose
+// `object` is NULL.
 struct host_step {
     const char *object, *operation, *arguments, *expected;
 };

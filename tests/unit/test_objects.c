@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Objects of each kind: what every operation comes to, also where it cannot be done.
+// Tests the operations of each kind of shared object in a strict group, with their errors and
+// limits.
+//
+// Each test starts with an empty host (see objects_host.h) and one session, of the node gw-01. A
+// step lists the object, the operation, its arguments in JSON, and the expected response.
 
 #include "harness/test.h"
 #include "objects_host.h"
@@ -12,7 +16,7 @@ static struct host host;
 
 static void set_up(void)
 {
-    host.bytes_max = 0; // as a test before this one may have left it, where they do not fork
+    host.bytes_max = 0; // without forking, an earlier test's limit would remain
     host.ops = NULL;
     host_begin(&host);
     host_open(&host, "gw-01");
@@ -23,12 +27,12 @@ static void tear_down(void)
     host_end(&host);
 }
 
-// --- Each kind ---------------------------------------------------------------------------------
+// --- Each kind of object -------------------------------------------------------------------------
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 30);
 CASE("objects");
 
-TEST(a_counter_counts)
+TEST(counter_adds_and_refuses_to_overflow)
 {
     host_run(&host, (const struct host_step[]){
                         {"counter/a", "get", "[]", "done 0"},
@@ -81,7 +85,7 @@ TEST(a_list_keeps_its_order)
              });
 }
 
-TEST(a_list_is_sorted)
+TEST(list_sorts_values_of_mixed_types)
 {
     host_run(&host,
              (const struct host_step[]){
@@ -132,26 +136,26 @@ TEST(a_dict_keeps_values_under_keys)
              });
 }
 
-// Thousands of keys come and go; what is there stands in the order in which it was added.
-TEST(a_dict_finds_its_keys)
+// Thousands of keys are added, removed and added again in a scattered order.
+TEST(dict_finds_its_keys_after_many_insertions_and_removals)
 {
     enum { KEYS = 3000 };
     char arguments[40], expected[20];
-    bool is_there[KEYS] = {false};
+    bool is_present[KEYS] = {false};
     int count = 0;
     for (int i = 0; i < 4 * KEYS; i++) {
         int key = i * 7919 % KEYS;
-        bool takes = is_there[key] && i % 3 != 0;
+        bool takes = is_present[key] && i % 3 != 0;
         snprintf(arguments, sizeof arguments, takes ? "[\"%d\"]" : "[\"%d\", 0]", key);
         host_call(&host, "dict/a", takes ? "take" : "set", arguments);
         ck_assert_str_eq(host.answer, takes ? "done 0" : "done");
-        count += takes ? -1 : !is_there[key];
-        is_there[key] = !takes;
+        count += takes ? -1 : !is_present[key];
+        is_present[key] = !takes;
     }
     for (int key = 0; key < KEYS; key++) {
         snprintf(arguments, sizeof arguments, "[\"%d\"]", key);
         ck_assert_str_eq(host_peek(&host, "dict/a", "has", arguments),
-                         is_there[key] ? "done true" : "done false");
+                         is_present[key] ? "done true" : "done false");
     }
     snprintf(expected, sizeof expected, "done %d", count);
     ck_assert_str_eq(host_peek(&host, "dict/a", "size", "[]"), expected);
@@ -178,7 +182,7 @@ TEST(a_set_has_each_value_once)
                     });
 }
 
-TEST(a_queue_gives_the_first_value)
+TEST(queue_returns_values_in_order_and_obeys_its_limit)
 {
     host_run(&host, (const struct host_step[]){
                         {"queue/a", "take", "[]", "none"},
@@ -199,7 +203,7 @@ TEST(a_queue_gives_the_first_value)
                     });
 }
 
-TEST(a_pqueue_gives_the_lowest_number)
+TEST(pqueue_returns_the_lowest_priority_number_first)
 {
     host_run(&host, (const struct host_step[]){
                         {"pqueue/a", "put", "[5, \"b\"]", "done"},
@@ -241,9 +245,9 @@ TEST(a_lock_has_one_holder)
     ck_assert_str_eq(host_call(&host, "lock/a", "take", "[]"), "done");
 }
 
-// --- What PySyncObj's objects do, by the names of here -----------------------------------------
+// --- Equivalents of PySyncObj's objects, whose methods the comments name -------------------------
 
-TEST(as_replcounter)
+TEST(counter_covers_the_methods_of_replcounter)
 {
     host_run(&host, (const struct host_step[]){
                         {"counter/1", "set", "[42]", "done 42"}, // set(42)
@@ -255,7 +259,7 @@ TEST(as_replcounter)
                     });
 }
 
-TEST(as_repllist)
+TEST(list_covers_the_methods_of_repllist)
 {
     host_run(&host, (const struct host_step[]){
                         {"list/a", "put-all", "[[3, 1]]", "done 2"},  // reset([3, 1])
@@ -275,7 +279,7 @@ TEST(as_repllist)
                     });
 }
 
-TEST(as_repldict)
+TEST(dict_covers_the_methods_of_repldict)
 {
     host_run(&host, (const struct host_step[]){
                         {"dict/a", "put-all", "[{}]", "done"},                  // reset({})
@@ -285,15 +289,15 @@ TEST(as_repldict)
                         {"dict/a", "get", "[\"testKey2\"]", "done 2"},
                         {"dict/a", "has", "[\"testKey3\"]", "done false"}, // in
                         {"dict/a", "keys", "[]", "done [\"testKey1\", \"testKey2\"]"},
-                        {"dict/a", "take", "[\"testKey1\"]", "done 1"}, // pop()
-                        {"dict/a", "take", "[\"testKey1\"]", "none"},   // pop() of what is missing
+                        {"dict/a", "take", "[\"testKey1\"]", "done 1"},    // pop()
+                        {"dict/a", "take", "[\"testKey1\"]", "none"},      // pop() of a missing key
                         {"dict/a", "all", "[]", "done {\"testKey2\": 2}"}, // rawData()
                         {"dict/a", "clear", "[]", "done"},
                         {0},
                     });
 }
 
-TEST(as_replset)
+TEST(set_covers_the_methods_of_replset)
 {
     host_run(&host, (const struct host_step[]){
                         {"set/a", "put-all", "[[1]]", "done 1"}, // reset({1})
@@ -308,7 +312,7 @@ TEST(as_replset)
                     });
 }
 
-TEST(as_replqueue)
+TEST(queue_covers_the_methods_of_replqueue)
 {
     host_run(&host, (const struct host_step[]){
                         {"queue/a", "limit", "[2]", "done"}, // ReplQueue(maxsize=2)
@@ -323,7 +327,7 @@ TEST(as_replqueue)
                     });
 }
 
-TEST(as_replpriorityqueue)
+TEST(pqueue_covers_the_methods_of_replpriorityqueue)
 {
     host_run(&host, (const struct host_step[]){
                         {"pqueue/a", "put", "[3, \"c\"]", "done"}, // put((3, "c"))
@@ -335,7 +339,7 @@ TEST(as_replpriorityqueue)
                     });
 }
 
-TEST(as_repllockmanager)
+TEST(lock_covers_the_methods_of_repllockmanager)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     ck_assert_str_eq(host_call(&host, "lock/testLockName", "take", "[{\"ttl\": 75}]"), "done");
@@ -347,9 +351,9 @@ TEST(as_repllockmanager)
     ck_assert_str_eq(host_call(&host, "lock/testLockName", "release", "[]"), "done");
 }
 
-// --- What cannot be done -----------------------------------------------------------------------
+// --- Invalid calls -------------------------------------------------------------------------------
 
-TEST(wrong_calls_are_results)
+TEST(invalid_calls_return_an_error_and_store_nothing)
 {
     host_run(&host, (const struct host_step[]){
                         {"counter/a", "add", "[]", "bad"},
@@ -387,7 +391,8 @@ TEST(wrong_calls_are_results)
 
 // --- Limits ------------------------------------------------------------------------------------
 
-TEST(an_answer_has_its_limit)
+// "full 2" means that only two elements would fit into the response.
+TEST(oversized_response_is_refused_as_full)
 {
     static char text[30000], call[61000];
     memset(text, 'x', sizeof text - 1);
@@ -403,8 +408,9 @@ TEST(an_answer_has_its_limit)
     ck_assert_str_eq(host_call(&host, "dict/a", "all", "[]"), "full 2");
 }
 
-// Each kind, until all is full; then what is taken out makes room.
-TEST(memory_has_its_limit)
+// Fills the memory with a list, a queue or a priority queue, and then removes two values to make
+// room. In `fills`, the field `expected` names the operation that removes a value.
+TEST(full_memory_refuses_writes_until_values_are_removed)
 {
     static const struct host_step fills[] = {
         {"list/a", "push", "[\"0123456789abcdef\"]", "pop"},
@@ -436,7 +442,7 @@ TEST(memory_has_its_limit)
     }
 }
 
-TEST(there_are_so_many_objects)
+TEST(objects_beyond_the_limit_are_refused)
 {
     char name[20];
     for (int i = 0; i < OBJECTS_MAX; i++) {
@@ -460,13 +466,13 @@ TEST(there_are_so_many_objects)
                         {0},
                     });
     ck_assert_str_eq(host_call(&host, "counter/7", "add", "[-1]"),
-                     "done 0"); // as if it had never been
+                     "done 0"); // a counter at 0 no longer counts as an object
     ck_assert_str_eq(host_call(&host, "counter/a", "add", "[1]"), "done 1");
 }
 
-// --- Changes, and costs ------------------------------------------------------------------------
+// --- Change notifications and allocations --------------------------------------------------------
 
-TEST(changes_are_told)
+TEST(only_calls_that_change_an_object_are_notified)
 {
     host_call(&host, "counter/a", "get", "[]");
     host_call(&host, "counter/a", "add", "[1]");
@@ -477,8 +483,8 @@ TEST(changes_are_told)
     ck_assert_str_eq(host_told(&host), "counter/a; dict/a k; dict/a; ");
 }
 
-// Where nothing grows: the same counter, list, dict and queue, again and again.
-TEST(calls_allocate_nothing)
+// The calls repeat on the same objects, none of which grows.
+TEST(calls_rarely_allocate_when_no_object_grows)
 {
     static const char *const calls[][3] = {
         {"counter/a", "add", "[1]"},       {"dict/a", "set", "[\"key\", 7]"},
@@ -501,13 +507,13 @@ TEST(calls_allocate_nothing)
         host_call(&host, calls[i % count][0], calls[i % count][1], calls[i % count][2]);
         ck_assert_int_eq(strncmp(host.answer, "done", 4), 0);
     }
-    // Gaps of the set are closed now and then.
+    // The set compacts its storage from time to time, which allocates.
     ck_assert_uint_le(host.allocations - before, 100);
 }
 
-// --- The table ---------------------------------------------------------------------------------
+// --- The table of operations ---------------------------------------------------------------------
 
-TEST(the_table_tells_how_to_call)
+TEST(operation_table_gives_descriptions_and_usage)
 {
     char text[200];
     const struct objects_operation *row;
@@ -525,8 +531,8 @@ TEST(the_table_tells_how_to_call)
     ck_assert_uint_gt(count, 50);
 }
 
-// doc/optional/objects.md has each row as it is here, and lists the read-only operations.
-TEST(the_document_has_the_table)
+// doc/optional/objects.md must have each row of the table, and list the read-only operations.
+TEST(manual_matches_the_operation_table)
 {
     static char document[64 * 1024];
     const char *source = getenv("srcdir");

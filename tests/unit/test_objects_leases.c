@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Leases: what ends by itself, and when the leader proposes it. Times are seconds after the leader
-// has begun.
+// Tests the leases of a strict group's locks, dict entries, waiting calls and sessions. A session
+// renews its leases with keepalives. When a lease expires, the Raft leader proposes a command that
+// ends it.
+//
+// Each test starts with an empty host (see objects_host.h) that has just become the leader, and
+// with session 1, of the node gw-01. Times are in seconds since then. Without a keepalive, a
+// waiting call expires after 10 s, and a session after 600 s.
 
 #include "harness/test.h"
 #include "objects_host.h"
@@ -17,7 +22,7 @@ static struct host host;
 
 static void set_up(void)
 {
-    host.bytes_max = 0; // as a test before this one may have left it, where they do not fork
+    host.bytes_max = 0; // without forking, an earlier test's limit would remain
     host.ops = NULL;
     host_begin(&host);
     host_open(&host, "gw-01");
@@ -34,13 +39,14 @@ static int64_t at(double seconds)
     return START_S * NS_PER_S + (int64_t)(seconds * 1e9);
 }
 
-static double due(void)
+// Returns the time of the next expiry, or -1 if there is none.
+static double next_expiry(void)
 {
     int64_t due_ns = objects_due_ns(host.objects);
     return due_ns == INT64_MAX ? -1 : (double)(due_ns - START_S * NS_PER_S) / 1e9;
 }
 
-// Proposes what is due, and applies it. Returns how many leases have ended.
+// Proposes and applies each expiry that is due at that time. Returns their number.
 static int expire(double seconds)
 {
     uint8_t bytes[600];
@@ -55,27 +61,27 @@ static int expire(double seconds)
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("objects_leases");
 
-TEST(a_lock_ends_after_the_last_sign)
+TEST(lock_expires_one_ttl_after_the_last_keepalive)
 {
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
-    ck_assert_double_eq(due(), 5);
+    ck_assert_double_eq(next_expiry(), 5);
     ck_assert(objects_keepalive(host.objects, host.session, at(3)));
-    ck_assert_double_eq(due(), 8);
+    ck_assert_double_eq(next_expiry(), 8);
     ck_assert_int_eq(expire(7.9), 0);
     host_told(&host);
     ck_assert_int_eq(expire(8), 1);
     ck_assert_str_eq(host_told(&host), "lock/a; ");
     ck_assert_str_eq(host_peek(&host, "lock/a", "held", "[]"), "none");
-    ck_assert_double_eq(due(), 603); // the session's own
+    ck_assert_double_eq(next_expiry(), 603); // the session's own lease
 }
 
 // A process that was killed while it waited for a job must not get one.
-TEST(a_silent_session_stands_in_no_line)
+TEST(waiting_call_of_a_silent_session_is_cancelled)
 {
     uint64_t dead = host.session, living = host_open(&host, "gw-02");
     host.session = dead;
     host_call(&host, "queue/q", "take", "[{\"wait\": true}]");
-    ck_assert_double_eq(due(), 10);
+    ck_assert_double_eq(next_expiry(), 10);
     ck_assert(objects_keepalive(host.objects, dead, at(5)));
     ck_assert_int_eq(expire(14.9), 0);
     host_told(&host);
@@ -86,8 +92,8 @@ TEST(a_silent_session_stands_in_no_line)
     ck_assert_str_eq(host_call(&host, "queue/q", "take", "[]"), "done 7");
 }
 
-// What was asked after the end was proposed stays, with all of its time.
-TEST(a_line_that_was_joined_meanwhile_is_kept)
+// A call that begins to wait after the expiry was proposed survives it, and has a full lease.
+TEST(wait_that_begins_after_a_proposed_expiry_is_kept)
 {
     uint8_t bytes[600];
     host_call(&host, "queue/q", "take", "[{\"wait\": true}]");
@@ -98,13 +104,13 @@ TEST(a_line_that_was_joined_meanwhile_is_kept)
     host_apply(&host, bytes, len);
     ck_assert_str_eq(host_told(&host), "1#1 none; ");
     ck_assert(objects_keepalive(host.objects, host.session, at(11)));
-    ck_assert_double_eq(due(), 21);
+    ck_assert_double_eq(next_expiry(), 21);
     host_call(&host, "queue/r", "put", "[7]");
     ck_assert_str_eq(host_told(&host), "1#2 done 7; queue/r; ");
 }
 
-// Whoever is next has all of its time from then on.
-TEST(a_lock_that_ends_goes_to_the_next)
+// The lease of the next holder begins when it gets the lock.
+TEST(expired_lock_passes_to_the_next_waiter)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
@@ -114,14 +120,14 @@ TEST(a_lock_that_ends_goes_to_the_next)
     host_told(&host);
     ck_assert_int_eq(expire(6), 1);
     ck_assert_str_eq(host_told(&host), "1#1 done; lock/a; ");
-    ck_assert_double_eq(due(), 10);
+    ck_assert_double_eq(next_expiry(), 10);
     ck_assert(objects_keepalive(host.objects, second, at(7)));
-    ck_assert_double_eq(due(), 10);
+    ck_assert_double_eq(next_expiry(), 10);
 }
 
-// Between the proposal and its entry a sign must not be confirmed: its session would believe that
-// it still holds the lock while the next one gets it.
-TEST(no_sign_is_confirmed_while_a_lease_ends)
+// A keepalive must not be acknowledged between the proposal of an expiry and its log entry.
+// Otherwise the session would rely on the lock while it passes to the next holder.
+TEST(keepalive_is_refused_while_an_expiry_is_proposed)
 {
     uint8_t bytes[600];
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
@@ -129,13 +135,13 @@ TEST(no_sign_is_confirmed_while_a_lease_ends)
     ck_assert_uint_gt(len, 0);
     ck_assert(!objects_keepalive(host.objects, host.session, at(5.1)));
     ck_assert_uint_eq(objects_expire(host.objects, at(5.9), bytes, sizeof bytes), 0);
-    ck_assert_uint_eq(objects_expire(host.objects, at(6), bytes, sizeof bytes), len); // again
+    ck_assert_uint_eq(objects_expire(host.objects, at(6), bytes, sizeof bytes), len); // a retry
     host_apply(&host, bytes, len);
     ck_assert(objects_keepalive(host.objects, host.session, at(6.1)));
     ck_assert_str_eq(host_peek(&host, "lock/a", "held", "[]"), "none");
 }
 
-TEST(what_was_renewed_does_not_end)
+TEST(stale_expiry_spares_a_retaken_lock_and_a_rewritten_entry)
 {
     uint8_t lock[600], entry[600];
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
@@ -154,18 +160,18 @@ TEST(what_was_renewed_does_not_end)
     ck_assert(objects_keepalive(host.objects, host.session, at(5.1)));
 }
 
-TEST(an_entry_ends_as_was_said)
+TEST(dict_entry_expires_by_its_ttl_and_session_options)
 {
     host_call(&host, "dict/a", "set", "[\"time\", 1, {\"ttl\": 5}]");
     host_call(&host, "dict/a", "set", "[\"both\", 1, {\"ttl\": 5.5, \"session\": true}]");
     host_call(&host, "dict/a", "set", "[\"session\", 1, {\"session\": true}]");
     host_call(&host, "dict/a", "set", "[\"for ever\", 1]");
-    ck_assert_double_eq(due(), 5);
+    ck_assert_double_eq(next_expiry(), 5);
     ck_assert(objects_keepalive(host.objects, host.session, at(4)));
     host_told(&host);
     ck_assert_int_eq(expire(5), 1);
     ck_assert_str_eq(host_told(&host), "dict/a time; ");
-    ck_assert_double_eq(due(), 9.5);
+    ck_assert_double_eq(next_expiry(), 9.5);
     ck_assert_int_eq(expire(9.5), 1);
     ck_assert_str_eq(host_told(&host), "dict/a both; ");
     ck_assert_int_eq(expire(604), 1);
@@ -174,8 +180,8 @@ TEST(an_entry_ends_as_was_said)
     ck_assert(!objects_keepalive(host.objects, 1, at(605)));
 }
 
-// The dict closes its gaps, and moves what is left.
-TEST(entries_that_have_moved_end)
+// Removing most entries makes the dict compact its storage, which moves the remaining entries.
+TEST(dict_entries_expire_on_time_after_compaction)
 {
     char arguments[60], expected[40];
     for (int i = 0; i < 100; i++) {
@@ -198,23 +204,23 @@ TEST(entries_that_have_moved_end)
     ck_assert_str_eq(host_peek(&host, "dict/a", "size", "[]"), "done 0");
 }
 
-// A new leader knows of no sign before its time.
-TEST(a_new_leader_begins_anew)
+// A new leader does not know when the last keepalives arrived.
+TEST(new_leader_restarts_all_leases)
 {
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
     host_call(&host, "lock/b", "take", "[{\"ttl\": 3}]");
     objects_become_follower(host.objects);
-    ck_assert_double_eq(due(), -1);
+    ck_assert_double_eq(next_expiry(), -1);
     ck_assert(!objects_keepalive(host.objects, host.session, at(1)));
     ck_assert_int_eq(expire(100), 0);
     objects_become_leader(host.objects, 2, at(200));
-    ck_assert_double_eq(due(), 203);
+    ck_assert_double_eq(next_expiry(), 203);
     ck_assert_int_eq(expire(205), 2);
 }
 
-// The end of a lease was proposed, and may still be committed, unless somebody else has led
-// meanwhile.
-TEST(an_end_that_was_proposed_may_still_come)
+// A proposed expiry may still be committed if the member leads again in the same term, but not in a
+// later term.
+TEST(proposed_expiry_blocks_keepalives_until_the_term_changes)
 {
     uint8_t bytes[600];
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");
@@ -226,10 +232,10 @@ TEST(an_end_that_was_proposed_may_still_come)
     objects_become_follower(host.objects);
     objects_become_leader(host.objects, 3, at(5.7));
     ck_assert(objects_keepalive(host.objects, host.session, at(5.8)));
-    ck_assert_double_eq(due(), 10.8);
+    ck_assert_double_eq(next_expiry(), 10.8);
 }
 
-// Many, that end in the order of their times whatever was moved.
+// Fifty locks have different lease times, and keepalives postpone half of them.
 TEST(leases_end_in_order)
 {
     enum { SESSIONS = 50 };
@@ -247,7 +253,7 @@ TEST(leases_end_in_order)
     }
     double last = 0;
     for (int i = 0; i < SESSIONS; i++) {
-        double next = due();
+        double next = next_expiry();
         ck_assert_double_ge(next, last);
         ck_assert_int_ge(expire(next), 1);
         last = next;
@@ -257,8 +263,7 @@ TEST(leases_end_in_order)
     }
 }
 
-// A member that has loaded a snapshot, and begins to lead, knows all leases.
-TEST(leases_are_loaded)
+TEST(leases_from_a_snapshot_expire_under_a_new_leader)
 {
     size_t len;
     host_call(&host, "lock/a", "take", "[{\"ttl\": 5}]");

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Sessions: each call is carried out once, whatever is sent again; those that wait are answered in
-// order; and with a session ends what was its own.
+// Tests the sessions through which nodes call a strict group's shared objects. Each call is
+// executed once, however often it is resent. Waiting calls are served in order, and the end of a
+// session releases what the session owned.
+//
+// Each test starts with an empty host and session 1, of the node gw-01. objects_host.h explains the
+// host, and texts such as "counter/a; 1#2 done 10; ".
 
 #include "harness/test.h"
 #include "objects_host.h"
@@ -13,7 +17,7 @@ static struct host host;
 
 static void set_up(void)
 {
-    host.bytes_max = 0; // as a test before this one may have left it, where they do not fork
+    host.bytes_max = 0; // without forking, an earlier test's limit would remain
     host.ops = NULL;
     host_begin(&host);
     host_open(&host, "gw-01");
@@ -24,9 +28,9 @@ static void tear_down(void)
     host_end(&host);
 }
 
-// Sends a call of any number. Returns what was told of it.
-static const char *send(uint64_t number, const char *object, const char *operation,
-                        const char *arguments)
+// Applies a call with the given number. Returns the changes and responses that it causes.
+static const char *apply_call(uint64_t number, const char *object, const char *operation,
+                              const char *arguments)
 {
     static uint8_t bytes[OBJECTS_COMMAND_MAX];
     size_t len = host_command(&host, bytes, number, object, operation, arguments);
@@ -43,73 +47,76 @@ static void end_session(uint64_t session)
     host_apply(&host, bytes, objects_command_end(bytes, sizeof bytes, session));
 }
 
-// --- Once --------------------------------------------------------------------------------------
+// --- Calls are executed once ---------------------------------------------------------------------
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 30);
 CASE("objects_sessions");
 
-TEST(a_call_is_carried_out_once)
+TEST(resent_call_is_executed_once)
 {
     host.confirmed = 0;
-    ck_assert_str_eq(send(1, "counter/a", "add", "[5]"), "counter/a; 1#1 done 5; ");
-    ck_assert_str_eq(send(1, "counter/a", "add", "[5]"), "1#1 done 5; ");
-    ck_assert_str_eq(send(2, "counter/a", "add", "[5]"), "counter/a; 1#2 done 10; ");
-    ck_assert_str_eq(send(1, "counter/a", "add", "[5]"), ""); // the caller has that answer
+    ck_assert_str_eq(apply_call(1, "counter/a", "add", "[5]"), "counter/a; 1#1 done 5; ");
+    ck_assert_str_eq(apply_call(1, "counter/a", "add", "[5]"), "1#1 done 5; ");
+    ck_assert_str_eq(apply_call(2, "counter/a", "add", "[5]"), "counter/a; 1#2 done 10; ");
+    ck_assert_str_eq(apply_call(1, "counter/a", "add", "[5]"), ""); // call 2 has acknowledged it
     ck_assert_str_eq(host_peek(&host, "counter/a", "get", "[]"), "done 10");
 }
 
-TEST(a_call_after_a_gap_changes_nothing)
+// The result "order" asks the caller to resend from its first call without a response.
+TEST(call_that_skips_a_number_is_not_executed)
 {
-    ck_assert_str_eq(send(2, "counter/a", "add", "[5]"), "1#2 order; ");
-    ck_assert_str_eq(send(1, "counter/a", "add", "[1]"), "counter/a; 1#1 done 1; ");
-    ck_assert_str_eq(send(3, "counter/a", "add", "[5]"), "1#3 order; ");
-    ck_assert_str_eq(send(2, "counter/a", "add", "[5]"), "counter/a; 1#2 done 6; ");
+    ck_assert_str_eq(apply_call(2, "counter/a", "add", "[5]"), "1#2 order; ");
+    ck_assert_str_eq(apply_call(1, "counter/a", "add", "[1]"), "counter/a; 1#1 done 1; ");
+    ck_assert_str_eq(apply_call(3, "counter/a", "add", "[5]"), "1#3 order; ");
+    ck_assert_str_eq(apply_call(2, "counter/a", "add", "[5]"), "counter/a; 1#2 done 6; ");
 }
 
-// A read that is sent again reads what is there now; its answer was not kept.
-TEST(a_read_is_read_again)
+// The response to a read is not cached, so a resent read returns the current value.
+TEST(resent_read_returns_the_current_value)
 {
     uint8_t bytes[100];
     host_call(&host, "counter/a", "add", "[1]");
     host.confirmed = 1;
     size_t len = host_command(&host, bytes, 2, "counter/a", "get", "[]");
     host_apply(&host, bytes, len);
-    ck_assert_str_eq(send(3, "counter/a", "add", "[1]"), "counter/a; 1#3 done 2; ");
+    ck_assert_str_eq(apply_call(3, "counter/a", "add", "[1]"), "counter/a; 1#3 done 2; ");
     host_apply(&host, bytes, len);
     ck_assert_str_eq(host_told(&host), "1#2 done 2; ");
 }
 
-// Thousands are under way, and a new leader gets all again, in order.
-TEST(calls_are_sent_again_in_order)
+// Hundreds of calls are unacknowledged when the caller resends all of them, as it does to a new
+// leader. Only the calls from FIRST on are new, and change the counter.
+TEST(resent_calls_get_their_cached_responses)
 {
     enum { CALLS = 1000, FIRST = 400 };
     char expected[60];
     host_call(&host, "counter/a", "add", "[1]");
     host.confirmed = 1;
     for (int i = 2; i < FIRST; i++) {
-        send((uint64_t)i, "counter/a", "add", "[1]");
+        apply_call((uint64_t)i, "counter/a", "add", "[1]");
     }
     for (int i = 2; i < CALLS; i++) {
         snprintf(expected, sizeof expected, "%s1#%d done %d; ", i < FIRST ? "" : "counter/a; ", i,
                  i);
-        ck_assert_str_eq(send((uint64_t)i, "counter/a", "add", "[1]"), expected);
+        ck_assert_str_eq(apply_call((uint64_t)i, "counter/a", "add", "[1]"), expected);
     }
 }
 
-TEST(answers_are_kept_within_limits)
+TEST(too_many_unacknowledged_responses_block_new_calls)
 {
     host_call(&host, "counter/a", "add", "[1]");
     host.confirmed = 1;
     for (uint64_t i = 2; i < 2 + OBJECTS_CALLS_MAX; i++) {
-        send(i, "counter/a", "add", "[1]");
+        apply_call(i, "counter/a", "add", "[1]");
     }
-    ck_assert_str_eq(send(OBJECTS_CALLS_MAX + 2, "counter/a", "add", "[1]"), "1#16386 order; ");
+    ck_assert_str_eq(apply_call(OBJECTS_CALLS_MAX + 2, "counter/a", "add", "[1]"),
+                     "1#16386 order; ");
     host.confirmed = 2;
-    ck_assert_str_eq(send(OBJECTS_CALLS_MAX + 2, "counter/a", "add", "[1]"),
+    ck_assert_str_eq(apply_call(OBJECTS_CALLS_MAX + 2, "counter/a", "add", "[1]"),
                      "counter/a; 1#16386 done 16386; ");
 }
 
-TEST(answers_take_bytes_within_limits)
+TEST(too_many_bytes_of_cached_responses_block_new_calls)
 {
     enum { LEN = 60000 };
     static char text[LEN + 1], call[LEN + 10];
@@ -119,19 +126,19 @@ TEST(answers_take_bytes_within_limits)
     host.confirmed = 1;
     size_t before = objects_bytes(host.objects);
     uint64_t number = 2;
-    while (strstr(send(number, "dict/a", "set-new", "[\"k\", 1]"), "exists \"xx") != NULL) {
+    while (strstr(apply_call(number, "dict/a", "set-new", "[\"k\", 1]"), "exists \"xx") != NULL) {
         number++;
     }
     ck_assert_uint_eq(number - 2, OBJECTS_CACHED_BYTES_MAX / LEN + 1);
     ck_assert_uint_gt(objects_bytes(host.objects), before + OBJECTS_CACHED_BYTES_MAX);
     host.confirmed = number - 1;
-    ck_assert_ptr_nonnull(strstr(send(number, "counter/a", "add", "[1]"), "done 1"));
+    ck_assert_ptr_nonnull(strstr(apply_call(number, "counter/a", "add", "[1]"), "done 1"));
     ck_assert_uint_lt(objects_bytes(host.objects), before + 1000);
 }
 
 // --- Waiting -----------------------------------------------------------------------------------
 
-TEST(who_waits_first_is_served_first)
+TEST(waiting_calls_are_served_in_order_of_arrival)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     ck_assert_str_eq(host_call(&host, "queue/a", "take", "[{\"wait\": true}]"), "waiting");
@@ -148,26 +155,27 @@ TEST(who_waits_first_is_served_first)
     ck_assert_str_eq(host_told(&host), "2#2 done 7; pqueue/a; ");
 }
 
-// The answer of a call that has waited longer than later calls took is kept until it was heard.
-TEST(a_late_answer_is_kept)
+// Later calls acknowledge only the interim response "waiting". The final response of a waiting call
+// stays cached until `late_ack` names that call.
+TEST(response_to_a_waiting_call_is_cached_until_acknowledged)
 {
     static const char wait[] = "[{\"wait\": true}]";
     host_call(&host, "queue/a", "take", wait);
     host_call(&host, "queue/a", "take", wait);
-    host_call(&host, "counter/a", "add", "[1]"); // has confirmed the calls 1 and 2
-    ck_assert_str_eq(send(1, "queue/a", "take", wait), "");
-    ck_assert_str_eq(send(4, "queue/a", "put", "[5, 6]"),
+    host_call(&host, "counter/a", "add", "[1]"); // acknowledges calls 1 and 2
+    ck_assert_str_eq(apply_call(1, "queue/a", "take", wait), "");
+    ck_assert_str_eq(apply_call(4, "queue/a", "put", "[5, 6]"),
                      "1#1 done 5; 1#2 done 6; queue/a; 1#4 done; ");
-    ck_assert_str_eq(send(2, "queue/a", "take", wait), "1#2 done 6; ");
-    ck_assert_str_eq(send(1, "queue/a", "take", wait), "1#1 done 5; ");
+    ck_assert_str_eq(apply_call(2, "queue/a", "take", wait), "1#2 done 6; ");
+    ck_assert_str_eq(apply_call(1, "queue/a", "take", wait), "1#1 done 5; ");
     host.late_ack = 1;
-    ck_assert_str_eq(send(5, "counter/a", "add", "[1]"), "counter/a; 1#5 done 2; ");
+    ck_assert_str_eq(apply_call(5, "counter/a", "add", "[1]"), "counter/a; 1#5 done 2; ");
     host.late_ack = 0;
-    ck_assert_str_eq(send(1, "queue/a", "take", wait), "");
-    ck_assert_str_eq(send(2, "queue/a", "take", wait), "1#2 done 6; ");
+    ck_assert_str_eq(apply_call(1, "queue/a", "take", wait), "");
+    ck_assert_str_eq(apply_call(2, "queue/a", "take", wait), "1#2 done 6; ");
 }
 
-TEST(a_wait_is_withdrawn)
+TEST(withdrawn_call_stops_waiting)
 {
     host_call(&host, "queue/a", "take", "[{\"wait\": true}]");
     host_call(&host, "queue/a", "take", "[{\"wait\": true}]");
@@ -179,21 +187,22 @@ TEST(a_wait_is_withdrawn)
     ck_assert_str_eq(host_call(&host, "queue/a", "withdraw", "[2]"), "none");
 }
 
-TEST(so_many_calls_may_wait)
+TEST(waiting_calls_beyond_the_limit_are_refused)
 {
     for (int i = 0; i < OBJECTS_WAITING_MAX; i++) {
         ck_assert_str_eq(host_call(&host, "queue/a", "take", "[{\"wait\": true}]"), "waiting");
     }
     ck_assert_str_eq(host_call(&host, "queue/b", "take", "[{\"wait\": true}]"), "full");
     ck_assert_str_eq(host_call(&host, "queue/b", "take", "[]"), "none");
-    host_call(&host, "queue/a", "put", "[1]"); // is an answer that was not heard
+    // This ends one wait, which still counts until its response is acknowledged.
+    host_call(&host, "queue/a", "put", "[1]");
     ck_assert_str_eq(host_call(&host, "queue/b", "take", "[{\"wait\": true}]"), "full");
     host.late_ack = 1;
     ck_assert_str_eq(host_call(&host, "queue/b", "take", "[{\"wait\": true}]"), "waiting");
     host.late_ack = 0;
 }
 
-TEST(a_lock_goes_to_the_next_in_line)
+TEST(released_lock_passes_to_the_next_waiter)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     host_call(&host, "lock/a", "take", "[]");
@@ -207,9 +216,9 @@ TEST(a_lock_goes_to_the_next_in_line)
                      "done {\"node\": \"gw-01\", \"token\": 5, \"waiting\": 0}");
 }
 
-// --- Beginning and ending ----------------------------------------------------------------------
+// --- Opening and ending a session ----------------------------------------------------------------
 
-TEST(a_session_is_opened_once)
+TEST(resent_open_command_creates_no_second_session)
 {
     uint8_t bytes[100];
     size_t len = objects_command_open(bytes, sizeof bytes, "gw-02", 99);
@@ -220,7 +229,7 @@ TEST(a_session_is_opened_once)
     ck_assert_str_eq(host_told(&host), "4#0 done; ");
 }
 
-TEST(there_are_so_many_sessions)
+TEST(sessions_beyond_the_limit_are_refused)
 {
     uint8_t bytes[100];
     for (int i = 1; i < OBJECTS_SESSIONS_MAX; i++) {
@@ -234,8 +243,9 @@ TEST(there_are_so_many_sessions)
     ck_assert_str_eq(host_told(&host), "1027#0 done; ");
 }
 
-// Its locks go to others at once, its entries and its place in lines are gone, its calls refused.
-TEST(a_session_ends_with_what_was_its_own)
+// The session's locks pass on at once, its dict entries and waiting calls are removed, and its
+// later calls are refused.
+TEST(ended_session_loses_its_locks_entries_and_waiting_calls)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     host_call(&host, "lock/a", "take", "[]");
@@ -261,8 +271,8 @@ TEST(a_session_ends_with_what_was_its_own)
     ck_assert_str_eq(host_peek(&host, "counter/a", "get", "[]"), "done 0");
 }
 
-// Who holds a lock and stands in its line as well does not get it from itself when it ends.
-TEST(a_session_that_ends_inherits_nothing)
+// The first session ends while it holds the lock and also has a second call waiting for it.
+TEST(ending_session_does_not_pass_a_lock_to_itself)
 {
     uint64_t first = host.session, second = host_open(&host, "gw-02");
     host_call(&host, "lock/a", "take", "[]");
@@ -297,8 +307,9 @@ TEST(an_entry_is_applied_once)
     ck_assert_uint_eq(objects_index(host.objects), 2);
 }
 
-// Every beginning of a command, and every byte of it changed.
-TEST(any_bytes_may_come)
+// Applies each prefix of a command, and the command with each bit flipped. Nothing may crash, and
+// host_end() checks that other members reach the same state.
+TEST(truncated_and_corrupt_commands_keep_members_consistent)
 {
     uint8_t bytes[100], changed[100];
     size_t len = host_command(&host, bytes, 1, "dict/a", "set", "[\"k\", {\"a\": [1.5, null]}]");
@@ -313,7 +324,7 @@ TEST(any_bytes_may_come)
     }
 }
 
-TEST(commands_need_their_room)
+TEST(encoding_fails_on_a_short_buffer_or_invalid_arguments)
 {
     uint8_t bytes[200];
     size_t len = host_command(&host, bytes, 1, "dict/a", "set", "[\"k\", {\"a\": [1.5, null]}]");

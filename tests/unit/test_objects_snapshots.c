@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Snapshots: written while all goes on, the same bytes for the same state; and any bytes are
-// loaded, or refused. Objects of a program's own, which are saved by the program.
+// Tests the snapshots of a strict group's shared objects. A snapshot is written in pieces while
+// calls continue, and the same state always gives the same bytes. Loading refuses a damaged
+// snapshot. The last tests cover custom objects, which a program defines and saves itself.
+//
+// Each test starts with an empty host (see objects_host.h) and one session, of the node gw-01.
 
 #include "harness/test.h"
 #include "objects_host.h"
@@ -13,7 +16,7 @@ static struct host host;
 
 static void set_up(void)
 {
-    host.bytes_max = 0; // as a test before this one may have left it, where they do not fork
+    host.bytes_max = 0; // without forking, an earlier test's limit would remain
     host.ops = NULL;
     host_begin(&host);
     host_open(&host, "gw-01");
@@ -24,8 +27,8 @@ static void tear_down(void)
     host_end(&host);
 }
 
-// One of each kind, somebody who waits, and answers that are kept.
-static void fill(void)
+// Creates an object of each kind, a waiting call, and cached responses.
+static void create_sample_state(void)
 {
     host_run(&host, (const struct host_step[]){
                         {"counter/a", "add", "[-5]", "done -5"},
@@ -59,8 +62,8 @@ static uint8_t *save(struct objects *objects, size_t piece, size_t *len)
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 30);
 CASE("objects_snapshots");
 
-// Whatever changes between the pieces, the snapshot is of the moment at which it was begun.
-TEST(a_snapshot_is_of_one_moment)
+// An object changes between each two pieces of the snapshot, until the list of changes ends.
+TEST(snapshot_ignores_changes_made_while_it_is_written)
 {
     static const struct host_step changes[] = {
         {"pqueue/a", "take", "[]", ""},      {"counter/a", "add", "[5]", ""},
@@ -76,7 +79,7 @@ TEST(a_snapshot_is_of_one_moment)
     enum { CHANGES = sizeof changes / sizeof *changes };
     size_t len, at = 0, more;
     uint8_t bytes[4000];
-    fill();
+    create_sample_state();
     uint8_t *saved = save(host.objects, 64 * 1024, &len);
     ck_assert_uint_lt(len, sizeof bytes);
     objects_save_begin(host.objects);
@@ -90,19 +93,20 @@ TEST(a_snapshot_is_of_one_moment)
     free(saved);
 }
 
-// The object that is being written changes at each of its places.
-TEST(a_half_written_object_changes)
+// The snapshot is interrupted after each possible number of bytes, and all sessions then end.
+TEST(snapshot_ignores_changes_to_a_half_written_object)
 {
     size_t len, at = 0, more;
     uint8_t bytes[4000];
-    fill();
+    create_sample_state();
     uint8_t *saved = save(host.objects, 64 * 1024, &len);
     for (size_t piece = 1; piece < len; piece++) {
         struct objects *other = host_another(&host);
         ck_assert(host_load(other, saved, len, len));
         objects_save_begin(other);
         at = objects_save_next(other, bytes, piece);
-        // This changes lines, locks and entries: the first session ends first, or the last one.
+        // Ending the sessions changes waiting calls, locks and dict entries. The order alternates
+        // between oldest first and newest first.
         for (uint64_t i = 1; i <= host.session; i++) {
             uint8_t end[20];
             uint64_t session = piece % 2 == 0 ? i : host.session + 1 - i;
@@ -118,10 +122,10 @@ TEST(a_half_written_object_changes)
     free(saved);
 }
 
-TEST(a_snapshot_is_given_up)
+TEST(aborted_snapshot_ends_and_a_new_one_can_begin)
 {
     uint8_t bytes[100];
-    fill();
+    create_sample_state();
     objects_save_begin(host.objects);
     ck_assert_uint_eq(objects_save_next(host.objects, bytes, sizeof bytes), sizeof bytes);
     host_call(&host, "list/a", "push", "[1]");
@@ -134,16 +138,16 @@ TEST(a_snapshot_is_given_up)
 
 // --- Loading -----------------------------------------------------------------------------------
 
-TEST(what_was_saved_is_loaded)
+TEST(loaded_snapshot_restores_the_same_state)
 {
-    size_t len, again;
-    fill();
+    size_t len, second_len;
+    create_sample_state();
     uint8_t *saved = save(host.objects, 100, &len);
     struct objects *other = host_another(&host);
     for (size_t piece = 1; piece < len + 1; piece += 7) {
         ck_assert(host_load(other, saved, len, piece));
-        uint8_t *second = save(other, 100, &again);
-        ck_assert_uint_eq(again, len);
+        uint8_t *second = save(other, 100, &second_len);
+        ck_assert_uint_eq(second_len, len);
         ck_assert_mem_eq(second, saved, len);
         ck_assert_uint_eq(objects_bytes(other), objects_bytes(host.objects));
         ck_assert_uint_eq(objects_index(other), objects_index(host.objects));
@@ -153,11 +157,11 @@ TEST(what_was_saved_is_loaded)
     free(saved);
 }
 
-// No beginning of it is whole, nothing may follow it, and no bit may be another one.
-TEST(what_is_no_snapshot_is_refused)
+// Tries each prefix of a snapshot, each flipped bit, and an extra byte at the end.
+TEST(damaged_snapshot_is_refused)
 {
-    size_t len, empty;
-    fill();
+    size_t len, empty_len;
+    create_sample_state();
     uint8_t *saved = save(host.objects, 100, &len);
     struct objects *other = host_another(&host);
     for (size_t i = 0; i < len; i++) {
@@ -176,27 +180,27 @@ TEST(what_is_no_snapshot_is_refused)
     ck_assert(host_load(other, longer, len, len));
     ck_assert(!objects_load_next(other, saved, 1));
     ck_assert(!objects_load_end(other));
-    free(save(other, 100, &empty));
-    ck_assert_uint_lt(empty, 50);
+    free(save(other, 100, &empty_len));
+    ck_assert_uint_lt(empty_len, 50);
     free(longer);
     objects_free(other);
     free(saved);
 }
 
-// --- Objects of a program's own ----------------------------------------------------------------
+// --- Custom objects ------------------------------------------------------------------------------
 
-// A sum, which answers itself; "fail" answers a result that is none, "text" bytes that are no
-// value.
+// A custom object whose operation "add" returns the new sum. The operation "fail" returns an
+// invalid result code, and "text" returns bytes that are not valid CBOR.
 struct sum {
     uint8_t value;
 };
 
-static int sum_apply(void *object, int version, const void *command, size_t len, void *answer,
-                     size_t *answer_len)
+static int sum_apply(void *object, int version, const void *command, size_t len, void *response,
+                     size_t *response_len)
 {
     struct sum *sum = object;
     const uint8_t *bytes = command;
-    ck_assert(*answer_len == OBJECTS_RESPONSE_MAX && version == 0);
+    ck_assert(*response_len == OBJECTS_RESPONSE_MAX && version == 0);
     if (memcmp(bytes,
                "\x81\x64"
                "fail",
@@ -207,8 +211,8 @@ static int sum_apply(void *object, int version, const void *command, size_t len,
                "\x81\x64"
                "text",
                6) == 0) {
-        memcpy(answer, "text", 4);
-        *answer_len = 4;
+        memcpy(response, "text", 4);
+        *response_len = 4;
         return OBJECTS_DONE;
     }
     ck_assert(len == 6 && memcmp(bytes,
@@ -216,19 +220,20 @@ static int sum_apply(void *object, int version, const void *command, size_t len,
                                  "add",
                                  5) == 0);
     sum->value = (uint8_t)(sum->value + bytes[5]);
-    memcpy(answer, (uint8_t[]){0x18, sum->value}, 2);
-    *answer_len = 2;
+    memcpy(response, (uint8_t[]){0x18, sum->value}, 2);
+    *response_len = 2;
     return OBJECTS_DONE;
 }
 
-static int sum_peek(void *object, const void *query, size_t len, void *answer, size_t *answer_len)
+static int sum_peek(void *object, const void *query, size_t len, void *response,
+                    size_t *response_len)
 {
     ck_assert(len == 5 && memcmp(query,
                                  "\x81\x63"
                                  "get",
                                  5) == 0);
-    memcpy(answer, (uint8_t[]){0x18, ((struct sum *)object)->value}, 2);
-    *answer_len = 2;
+    memcpy(response, (uint8_t[]){0x18, ((struct sum *)object)->value}, 2);
+    *response_len = 2;
     return OBJECTS_DONE;
 }
 
@@ -250,7 +255,7 @@ static int sum_load(void *object, int (*read)(void *from, void *bytes, size_t le
 static const struct objects_custom_ops sum_ops = {
     .apply = sum_apply, .bytes = sum_bytes, .save = sum_save, .load = sum_load, .peek = sum_peek};
 
-TEST(a_program_has_its_own_objects)
+TEST(custom_object_is_called_saved_and_loaded)
 {
     size_t len;
     struct sum sum = {0}, second = {0};

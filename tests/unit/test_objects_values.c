@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Values: each has one form, whatever encoder a user has; what has another one is refused by all
-// members.
+// Tests the canonical CBOR form of the values in a strict group's shared objects. Equal values must
+// have equal bytes, whichever encoder a user has. canonical_write() converts a value to that form,
+// and canonical_take() accepts no other. The tests write CBOR in hexadecimal.
 
 #include "harness/test.h"
 #include "objects_host.h"
@@ -20,8 +21,9 @@ static size_t read_hex(const char *hex, uint8_t *bytes)
     return len;
 }
 
-// Asserts that the value is written so; NULL: it is refused.
-static void ck_written(const char *given, const char *expected)
+// Asserts that `expected` is the canonical form of `given`, and that no shorter buffer takes it. If
+// `expected` is NULL, asserts that `given` is refused.
+static void assert_canonical_form(const char *given, const char *expected)
 {
     uint8_t bytes[200], written[200] = {0}, wanted[200] = {0};
     struct span from = {bytes, read_hex(given, bytes)}, value;
@@ -47,7 +49,7 @@ static void ck_written(const char *given, const char *expected)
 
 CASE("objects_values");
 
-TEST(values_have_one_form)
+TEST(values_are_converted_to_their_canonical_form)
 {
     static const char *const values[][2] = {
         {"01", "01"},
@@ -57,10 +59,10 @@ TEST(values_have_one_form)
         {"fb3ff8000000000000", "f93e00"}, // 1.5
         {"fa3fc00000", "f93e00"},         // 1.5
         {"fb3ff0000000000001", "fb3ff0000000000001"},
-        {"fb47efffffe0000000", "fa7f7fffff"}, // the largest single
+        {"fb47efffffe0000000", "fa7f7fffff"}, // the largest single-precision float
         {"fb8000000000000000", "f98000"},     // -0.0
-        {"f90001", "fa33800000"},             // a half that is too small to be written so
-        {"fb40effc0000000000", "f97bff"},     // 65504, the largest half
+        {"f90001", "fa33800000"},             // a subnormal half is widened
+        {"fb40effc0000000000", "f97bff"},     // 65504, the largest half-precision float
         {"fb40effe0000000000", "fa477ff000"}, // 65520
         {"7803616263", "63616263"},
         {"9801f6", "81f6"},
@@ -71,11 +73,11 @@ TEST(values_have_one_form)
         {"4100", "4100"},
     };
     for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
-        ck_written(values[i][0], values[i][1]);
+        assert_canonical_form(values[i][0], values[i][1]);
     }
 }
 
-TEST(what_is_no_value_is_refused)
+TEST(malformed_or_unsupported_cbor_is_refused)
 {
     static const char *const values[] = {
         "",
@@ -104,23 +106,23 @@ TEST(what_is_no_value_is_refused)
         "1c",
     };
     for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
-        ck_written(values[i], NULL);
+        assert_canonical_form(values[i], NULL);
     }
 }
 
-TEST(values_are_so_deep)
+TEST(nesting_beyond_the_depth_limit_is_refused)
 {
     char given[2 * CANONICAL_DEPTH_MAX + 5] = "";
     for (int i = 0; i < CANONICAL_DEPTH_MAX; i++) {
         strcat(given, "81"); // NOLINT(clang-analyzer-security.insecureAPI.strcpy)
     }
     strcat(given, "01"); // NOLINT(clang-analyzer-security.insecureAPI.strcpy)
-    ck_written(given, given);
+    assert_canonical_form(given, given);
     memcpy(given + 2 * CANONICAL_DEPTH_MAX, "8101", 5);
-    ck_written(given, NULL);
+    assert_canonical_form(given, NULL);
 }
 
-// Thousands of keys, the last one first.
+// The map has thousands of keys, in descending order.
 TEST(a_large_map_is_sorted)
 {
     enum { KEYS = 9999 };
@@ -151,7 +153,8 @@ static int sign(int order)
     return (order > 0) - (order < 0);
 }
 
-TEST(values_have_an_order)
+// The values are listed in ascending order, and each pair is compared.
+TEST(values_of_all_types_are_totally_ordered)
 {
     static const char *const values[] = {
         "f6",
