@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: MIT
-// The calls and locks of one node, which leads a strict group of its own: real objects, and a
-// member that does what the test says.
+// Tests the client side of a strict group: how a node submits calls to the shared objects, and how
+// it acquires, renews and loses locks.
+//
+// The node is the Raft leader of a group of one. The objects are real, but this file replaces Raft
+// and the network, so each test decides when proposed commands are applied, when time passes, and
+// when a keepalive is acknowledged. The clock starts at 1000 s. Each lock request is for "x" with a
+// lease of 10 s, of which the holder uses 9 s, counted from the sending of a keepalive.
 
 #include "harness/test.h"
 #include "strict/client/locks.h"
@@ -13,7 +18,7 @@
 
 enum { PROPOSED_MAX = OBJECTS_CALLS_MAX, WAITERS = 5 };
 
-// --- The member ----------------------------------------------------------------------------------
+// --- A mock of the member ------------------------------------------------------------------------
 
 static struct {
     struct objects *objects;
@@ -24,18 +29,18 @@ static struct {
         size_t len;
     } proposed[PROPOSED_MAX];
     int count;
-    uint64_t ticket; // of the last sign of life
+    uint64_t ticket; // of the last keepalive
 } member;
 static struct calls calls;
 static struct locks locks;
-// What on_lock() was told last. Both outlive a test, since tear_down() ends the locks that are
-// held.
-static struct said {
+// The last arguments of on_lock(), and the number of its calls, for each of three requests. These
+// records outlive a test, because tear_down() ends the locks that are still held.
+static struct lock_result {
     int64_t until_ns;
     int count;
     uint64_t token;
     const char *reason;
-} said, second, third;
+} lock_result, second, third;
 
 int64_t replica_now_ns(void)
 {
@@ -130,14 +135,14 @@ static void *resize(void *context, void *old, size_t len)
     return realloc(old, len);
 }
 
-static void on_answer(void *context, const struct objects_response *answer)
+static void on_answer(void *context, const struct objects_response *response)
 {
     (void)context;
-    calls_on_response(&calls, answer);
+    calls_on_response(&calls, response);
 }
 
-// Rounds, and entries that are applied, until there are no more.
-static void run(void)
+// Polls the calls and applies the proposed commands, until no more are proposed.
+static void apply_proposals(void)
 {
     for (int rounds = 0; rounds < 3 || member.count > 0; rounds++) {
         int count = member.count;
@@ -155,7 +160,7 @@ static void set_up(void)
     const struct objects_config config = {
         .bytes_max = 1 << 24, .resize = resize, .on_answer = on_answer};
     memset(&member, 0, sizeof member);
-    said = second = third = (struct said){0};
+    lock_result = second = third = (struct lock_result){0};
     member.objects = objects_new(&config);
     member.now_ns = 1000 * NS_PER_S;
     calls_init(&calls, NULL, "a", NS_PER_S);
@@ -171,9 +176,9 @@ static void tear_down(void)
 
 // --- Calls --------------------------------------------------------------------------------------
 
-static void count_done(void *context, const struct calls_response *answer)
+static void count_done(void *context, const struct calls_response *response)
 {
-    *(int *)context += answer->result == OBJECTS_DONE;
+    *(int *)context += response->result == OBJECTS_DONE;
 }
 
 static void call(const char *operation, const void *arguments, size_t len, int *done)
@@ -189,51 +194,52 @@ static void call(const char *operation, const void *arguments, size_t len, int *
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("caller");
 
-// Several waits end at once, again and again. All members keep each answer until it is confirmed,
-// and there are so many places for them.
-TEST(answers_that_come_together_are_confirmed)
+// Several waiting calls end at once, in many rounds. The members cache each response until it is
+// acknowledged, and the cache is limited, so a missed acknowledgement would block later rounds.
+TEST(simultaneous_responses_are_all_acknowledged)
 {
     static const uint8_t wait[] = {0x81, 0xa1, 0x64, 'w', 'a', 'i', 't', 0xf5};
     static const uint8_t values[] = {0x80 + WAITERS, 1, 2, 3, 4, 5};
-    for (int turn = 0; turn < OBJECTS_WAITING_MAX; turn++) {
+    for (int round_number = 0; round_number < OBJECTS_WAITING_MAX; round_number++) {
         int taken = 0, put = 0;
         for (int i = 0; i < WAITERS; i++) {
             call("take", wait, sizeof wait, &taken);
         }
-        run();
+        apply_proposals();
         ck_assert_int_eq(taken, 0);
         call("put", values, sizeof values, &put);
-        run();
+        apply_proposals();
         ck_assert_int_eq(put, 1);
-        ck_assert_msg(taken == WAITERS, "turn %d: %d of %d", turn, taken, WAITERS);
+        ck_assert_msg(taken == WAITERS, "turn %d: %d of %d", round_number, taken, WAITERS);
     }
 }
 
-// As many calls are under way as answers are kept: none of them is sent twice for want of room.
-TEST(so_many_calls_are_under_way)
+// As many calls are pending as the members can cache responses. None may be resent because that
+// cache is full.
+TEST(maximum_of_pending_calls_completes_without_resending)
 {
     static const uint8_t value[] = {0x81, 1};
     int done = 0;
-    for (int turn = 1; turn <= 3; turn++) {
+    for (int round_number = 1; round_number <= 3; round_number++) {
         for (int i = 0; i < OBJECTS_CALLS_MAX; i++) {
             call("put", value, sizeof value, &done);
         }
         uint64_t before = member.index;
-        run();
-        ck_assert_int_eq(done, turn * OBJECTS_CALLS_MAX);
-        ck_assert_uint_le(member.index - before, OBJECTS_CALLS_MAX + 1); // and the session
+        apply_proposals();
+        ck_assert_int_eq(done, round_number * OBJECTS_CALLS_MAX);
+        // one more opens the session
+        ck_assert_uint_le(member.index - before, OBJECTS_CALLS_MAX + 1);
     }
 }
 
-// A caller has given up before the leader has its call, which then stands in line. What comes is
-// not for it.
-TEST(nobody_stands_in_line_who_has_given_up)
+// A waiting `take` times out before the leader applies it. The next value must not go to that call.
+TEST(timed_out_take_does_not_consume_a_later_value)
 {
     static const uint8_t wait[] = {0x81, 0xa1, 0x64, 'w', 'a', 'i', 't', 0xf5}, value[] = {0x81, 1};
     int taken = 0, put = 0, last = 0;
     call("put", value, sizeof value, &put);
     call("take", NULL, 0, &taken);
-    run();
+    apply_proposals();
     ck_assert_int_eq(taken, 1);
     ck_assert(calls_submit(&calls, &(struct calls_request){.object = "queue/a",
                                                            .operation = "take",
@@ -245,10 +251,10 @@ TEST(nobody_stands_in_line_who_has_given_up)
     calls_poll(&calls, member.now_ns);
     member.now_ns += 2 * NS_PER_S;
     calls_poll(&calls, member.now_ns);
-    run();
+    apply_proposals();
     call("put", value, sizeof value, &put);
     call("take", NULL, 0, &last);
-    run();
+    apply_proposals();
     ck_assert_int_eq(put, 2);
     ck_assert_int_eq(taken, 1);
     ck_assert_int_eq(last, 1);
@@ -259,14 +265,14 @@ TEST(nobody_stands_in_line_who_has_given_up)
 static void on_lock(void *context, const char *name, int64_t until_ns, uint64_t token,
                     const char *reason)
 {
-    struct said *last = context;
+    struct lock_result *last = context;
     ck_assert_str_eq(name, "x");
     ck_assert((until_ns == 0) == (reason != NULL));
     ck_assert(token != 0 || last->until_ns + until_ns == 0);
-    *last = (struct said){until_ns, last->count + 1, token, reason};
+    *last = (struct lock_result){until_ns, last->count + 1, token, reason};
 }
 
-static void request(struct said *context, bool waits, int64_t timeout_ns)
+static void request(struct lock_result *context, bool waits, int64_t timeout_ns)
 {
     ck_assert(locks_acquire(&locks, &(struct lock_options){.name = "x",
                                                            .ttl_ns = 10 * NS_PER_S,
@@ -281,182 +287,185 @@ static void release(void)
     locks_release(locks_find_first(&locks, "x"));
 }
 
-static void confirm_sign(void)
+static void acknowledge_keepalive(void)
 {
     locks_on_response(&locks,
                       &(struct rpc_response){RPC_KEEPALIVE, member.ticket, RAFT_ACCEPTED, 0});
 }
 
-static int held(void)
+static int query_lock(void)
 {
     const uint8_t *value;
     size_t len;
     return objects_peek(member.objects, "lock/x", "held", NULL, 0, &value, &len);
 }
 
-// The leader confirms a sign that was sent before the lock came: that holds it, from when it was
-// sent.
-TEST(a_lock_comes_while_a_sign_is_under_way)
+// The acknowledgement of a keepalive starts the lock's lease, counted from when the keepalive was
+// sent. That also holds for a keepalive that was sent before the lock was granted.
+TEST(lock_lease_counts_from_the_sending_of_the_keepalive)
 {
-    request(&said, false, 0);
-    run();
-    ck_assert_int_eq(said.count, 0);
+    request(&lock_result, false, 0);
+    apply_proposals();
+    ck_assert_int_eq(lock_result.count, 0);
     locks_poll(&locks, member.now_ns);
     member.now_ns += NS_PER_S / 10;
-    confirm_sign();
-    ck_assert_int_eq(said.count, 1);
-    ck_assert_int_eq(said.until_ns, 1009 * NS_PER_S);
+    acknowledge_keepalive();
+    ck_assert_int_eq(lock_result.count, 1);
+    ck_assert_int_eq(lock_result.until_ns, 1009 * NS_PER_S);
 
     release();
-    run();
+    apply_proposals();
     member.now_ns += NS_PER_S * 5;
-    locks_poll(&locks, member.now_ns); // sends a sign
+    locks_poll(&locks, member.now_ns); // sends a keepalive
     request(&second, false, 0);
-    run();
-    confirm_sign();
+    apply_proposals();
+    acknowledge_keepalive();
     ck_assert_int_eq(second.count, 1);
     ck_assert_int_eq(second.until_ns, member.now_ns + 9 * NS_PER_S);
 }
 
-// Nobody has confirmed a sign for too long. The cluster may not know that the lock is lost: a new
-// leader has begun all leases anew, and later signs would hold it for ever.
-TEST(a_lock_that_is_lost_is_given_up)
+// No keepalive is acknowledged for a whole lease. The cluster may still count the lock as held,
+// because a new leader restarts all leases. Unless the node releases it, later keepalives would
+// renew it forever.
+TEST(lock_without_acknowledged_keepalives_is_lost_and_released)
 {
-    request(&said, false, 0);
-    run();
+    request(&lock_result, false, 0);
+    apply_proposals();
     locks_poll(&locks, member.now_ns);
-    confirm_sign();
-    ck_assert_int_eq(held(), OBJECTS_DONE);
+    acknowledge_keepalive();
+    ck_assert_int_eq(query_lock(), OBJECTS_DONE);
     member.now_ns += 9 * NS_PER_S;
     locks_poll(&locks, member.now_ns);
-    ck_assert(said.count == 2 && said.until_ns == 0);
-    run();
-    ck_assert_int_eq(held(), OBJECTS_NONE);
+    ck_assert(lock_result.count == 2 && lock_result.until_ns == 0);
+    apply_proposals();
+    ck_assert_int_eq(query_lock(), OBJECTS_NONE);
 }
 
-// This node was cut off when it got the lock, and its lease has ended since. Its session lives, and
-// the leader, which knows more than this member does, confirms that.
-TEST(a_lock_that_came_too_late_is_lost)
+// The node was cut off when it got the lock, and the lock has expired since. The leader
+// acknowledges the session's keepalive, but with a log index that this member has not applied yet.
+// The node must wait for that entry, which ends the lock.
+TEST(lock_that_expired_before_its_confirmation_is_never_held)
 {
     uint8_t command[OBJECTS_COMMAND_MAX];
-    request(&said, false, 0);
-    run();
+    request(&lock_result, false, 0);
+    apply_proposals();
     locks_poll(&locks, member.now_ns);
     locks_on_response(&locks, &(struct rpc_response){RPC_KEEPALIVE, member.ticket, RAFT_ACCEPTED,
                                                      member.index + 1});
-    ck_assert_int_eq(said.count, 0);
+    ck_assert_int_eq(lock_result.count, 0);
 
     objects_become_leader(member.objects, 1, member.now_ns);
     member.now_ns += 10 * NS_PER_S;
     size_t len = objects_expire(member.objects, member.now_ns, command, sizeof command);
     ck_assert(len > 0);
     objects_apply(member.objects, ++member.index, command, len);
-    ck_assert_int_eq(held(), OBJECTS_NONE);
+    ck_assert_int_eq(query_lock(), OBJECTS_NONE);
     locks_poll(&locks, member.now_ns);
-    ck_assert(said.count == 1 && said.until_ns == 0);
+    ck_assert(lock_result.count == 1 && lock_result.until_ns == 0);
 }
 
-// What others hear of a lock: "new", "renewed", ..., in their order.
-struct news {
+// The events that an observer of the locks has received, in order. Each is the reason, such as
+// "new", after a "+" if the lock is held and a "-" if it is not.
+struct lock_events {
     char text[80];
-    bool gives_up;
+    bool releases_lock;
 };
 
 static void observer(void *context, const char *name, int64_t until_ns, uint64_t token,
                      const char *reason)
 {
-    struct news *news = context;
-    size_t used = strlen(news->text);
+    struct lock_events *lock_events = context;
+    size_t used = strlen(lock_events->text);
     ck_assert(strcmp(name, "x") == 0 && token != 0);
-    snprintf(news->text + used, sizeof news->text - used, "%s%s ", until_ns != 0 ? "+" : "-",
-             reason);
-    if (news->gives_up && until_ns != 0) {
+    snprintf(lock_events->text + used, sizeof lock_events->text - used, "%s%s ",
+             until_ns != 0 ? "+" : "-", reason);
+    if (lock_events->releases_lock && until_ns != 0) {
         release();
     }
 }
 
-static void hold(struct said *said)
+static void acquire_lock(struct lock_result *lock_result)
 {
-    request(said, false, 0);
-    run();
+    request(lock_result, false, 0);
+    apply_proposals();
     locks_poll(&locks, member.now_ns);
-    confirm_sign();
+    acknowledge_keepalive();
 }
 
-TEST(what_is_held_is_told_from_its_begin_to_its_end)
+TEST(observer_sees_each_grant_renewal_and_end_of_a_lock)
 {
-    struct news news = {0};
-    locks_set_observer(&locks, observer, &news);
-    hold(&said);
+    struct lock_events lock_events = {0};
+    locks_set_observer(&locks, observer, &lock_events);
+    acquire_lock(&lock_result);
     member.now_ns += NS_PER_S;
     locks_poll(&locks, member.now_ns);
-    confirm_sign();
+    acknowledge_keepalive();
     release();
-    ck_assert_str_eq(news.text, "+new +renewed -released ");
-    hold(&said);
+    ck_assert_str_eq(lock_events.text, "+new +renewed -released ");
+    acquire_lock(&lock_result);
     member.now_ns += 9 * NS_PER_S;
     locks_poll(&locks, member.now_ns);
-    ck_assert_str_eq(news.text, "+new +renewed -released +new -lease ");
-    run();
-    hold(&said);
+    ck_assert_str_eq(lock_events.text, "+new +renewed -released +new -lease ");
+    apply_proposals();
+    acquire_lock(&lock_result);
     locks_free(&locks);
-    ck_assert_str_eq(news.text, "+new +renewed -released +new -lease +new -stop ");
+    ck_assert_str_eq(lock_events.text, "+new +renewed -released +new -lease +new -stop ");
 }
 
-TEST(whoever_hears_of_a_lock_may_give_it_up)
+TEST(observer_may_release_the_lock_in_its_callback)
 {
-    struct news news = {.gives_up = true};
-    locks_set_observer(&locks, observer, &news);
-    hold(&said);
-    ck_assert_str_eq(news.text, "+new -released ");
-    ck_assert_int_eq(said.count, 0);
+    struct lock_events lock_events = {.releases_lock = true};
+    locks_set_observer(&locks, observer, &lock_events);
+    acquire_lock(&lock_result);
+    ck_assert_str_eq(lock_events.text, "+new -released ");
+    ck_assert_int_eq(lock_result.count, 0);
 }
 
-// Lets a millisecond pass, in which the cluster answers everything.
+// Lets a millisecond pass, in which all commands are applied and the keepalive is acknowledged.
 static void settle(void)
 {
     member.now_ns += NS_PER_S / 1000;
     locks_poll(&locks, member.now_ns);
-    run();
+    apply_proposals();
     locks_poll(&locks, member.now_ns);
-    confirm_sign();
+    acknowledge_keepalive();
 }
 
 TEST(requests_of_one_node_hold_a_lock_in_turn)
 {
-    request(&said, true, 0);
+    request(&lock_result, true, 0);
     request(&second, true, 0);
     request(&third, false, 0);
     settle();
-    ck_assert(said.until_ns != 0 && second.count == 0);
+    ck_assert(lock_result.until_ns != 0 && second.count == 0);
     ck_assert_str_eq(third.reason, "held");
     ck_assert_int_eq(locks_until_ns(locks_find(&locks, "x", &second)), 0);
     request(&third, true, 0);
     release();
     settle();
-    ck_assert(second.until_ns != 0 && second.token > said.token && third.count == 1);
+    ck_assert(second.until_ns != 0 && second.token > lock_result.token && third.count == 1);
     locks_release(locks_find(&locks, "x", &third));
     release();
     settle();
-    ck_assert(held() == OBJECTS_NONE && third.count == 1 && locks.count == 0);
+    ck_assert(query_lock() == OBJECTS_NONE && third.count == 1 && locks.count == 0);
 }
 
 TEST(a_local_waiter_times_out)
 {
-    hold(&said);
+    acquire_lock(&lock_result);
     request(&second, true, NS_PER_S);
     settle();
     ck_assert_int_eq(second.count, 0);
     member.now_ns += NS_PER_S;
     settle();
     ck_assert_str_eq(second.reason, "timeout");
-    ck_assert(said.until_ns != 0);
+    ck_assert(lock_result.until_ns != 0);
 }
 
 // The `take` is in the leader's log when the request times out, and commits later.
 TEST(a_grant_after_the_timeout_is_released)
 {
-    hold(&said);
+    acquire_lock(&lock_result);
     release();
     settle();
     request(&second, false, NS_PER_S);
@@ -465,8 +474,8 @@ TEST(a_grant_after_the_timeout_is_released)
     locks_poll(&locks, member.now_ns);
     calls_poll(&calls, member.now_ns);
     ck_assert_str_eq(second.reason, "timeout");
-    run();
-    ck_assert(held() == OBJECTS_NONE && second.count == 1 && locks.count == 0);
+    apply_proposals();
+    ck_assert(query_lock() == OBJECTS_NONE && second.count == 1 && locks.count == 0);
 }
 
 static void apply_as_other_node(uint64_t session, uint64_t number, const char *operation)
@@ -485,7 +494,7 @@ TEST(an_abandoned_waiter_leaves_the_cluster_queue)
     objects_apply(member.objects, session, command,
                   objects_command_open(command, sizeof command, "b", 1));
     apply_as_other_node(session, 1, "take");
-    request(&said, true, 0);
+    request(&lock_result, true, 0);
     settle();
     release();
     request(&second, false, 0);
@@ -493,7 +502,7 @@ TEST(an_abandoned_waiter_leaves_the_cluster_queue)
     settle();
     ck_assert_str_eq(second.reason, "held");
     apply_as_other_node(session, 2, "release");
-    ck_assert(held() == OBJECTS_NONE && said.count == 0);
+    ck_assert(query_lock() == OBJECTS_NONE && lock_result.count == 0);
 }
 
 static void call_object(const char *object, const char *operation, const char *cbor, size_t len)
@@ -502,20 +511,20 @@ static void call_object(const char *object, const char *operation, const char *c
                                                            .operation = operation,
                                                            .arguments = (const uint8_t *)cbor,
                                                            .len = len}));
-    run();
+    apply_proposals();
 }
 
 TEST(a_request_waits_for_a_plain_take_of_its_own_session)
 {
     call_object("lock/x", "take", NULL, 0);
-    request(&said, true, 0);
+    request(&lock_result, true, 0);
     settle();
     uint64_t index = member.index;
     settle();
-    ck_assert(said.count == 0 && member.index == index);
+    ck_assert(lock_result.count == 0 && member.index == index);
     call_object("lock/x", "release", NULL, 0);
     settle();
-    ck_assert(said.until_ns != 0);
+    ck_assert(lock_result.until_ns != 0);
 }
 
 // Every acknowledgement arrives after several later keepalives were sent.
@@ -523,8 +532,8 @@ TEST(a_lock_is_held_over_a_long_round_trip)
 {
     enum { STEPS = 30 }; // of 0.1 s in a round trip
     uint64_t tickets[STEPS] = {0};
-    request(&said, false, 0);
-    run();
+    request(&lock_result, false, 0);
+    apply_proposals();
     for (int step = 0; step < 10 * STEPS; step++) {
         member.now_ns += NS_PER_S / 10;
         uint64_t *ticket = &tickets[step % STEPS];
@@ -535,8 +544,9 @@ TEST(a_lock_is_held_over_a_long_round_trip)
         member.ticket = 0;
         locks_poll(&locks, member.now_ns);
         *ticket = member.ticket;
-        ck_assert(step < STEPS || said.until_ns > member.now_ns);
-        ck_assert_int_le(said.until_ns, member.now_ns + 6 * NS_PER_S); // counted from the send
+        ck_assert(step < STEPS || lock_result.until_ns > member.now_ns);
+        ck_assert_int_le(lock_result.until_ns,
+                         member.now_ns + 6 * NS_PER_S); // counted from the send
     }
 }
 

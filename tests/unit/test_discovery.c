@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Tests what nodes of a strict group say of themselves: as text and back, what is no hello, and
-// which neighbour is forgotten when there are too many.
+// Tests the hello, in which a node of a strict group broadcasts its id and addresses: its text
+// form, the table of neighbours that collects the hellos, and the record of a peer's name and
+// hello.
 #include "harness/test.h"
 #include "strict/cluster/discovery.h"
 #include "strict/cluster/peer_record.h"
@@ -8,6 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+// A hello that uses every field.
 static const struct hello full = {
     .id = UINT64_MAX,
     .cluster = 0xc0ffee,
@@ -38,36 +40,38 @@ TEST(a_hello_is_read_as_it_was_written)
     const struct hello *const hellos[] = {&full, &small};
     for (size_t i = 0; i < 2; i++) {
         char text[HELLO_MAX];
-        struct hello heard;
+        struct hello parsed;
         size_t len = discovery_write_hello(hellos[i], text, sizeof text);
-        ck_assert(discovery_parse_hello(&heard, text, len));
-        ck_assert(is_same(&heard, hellos[i]));
+        ck_assert(discovery_parse_hello(&parsed, text, len));
+        ck_assert(is_same(&parsed, hellos[i]));
     }
 }
 
-// A place that has no room is left out, and never cut short.
-TEST(a_text_that_is_full_has_fewer_places)
+// An endpoint that does not fit is left out, and never truncated.
+TEST(short_buffer_drops_whole_endpoints_from_a_hello)
 {
     char text[HELLO_MAX];
     size_t len = discovery_write_hello(&full, text, sizeof text);
     for (size_t size = 80; size < len; size++) {
-        struct hello heard;
-        ck_assert(discovery_parse_hello(&heard, text, discovery_write_hello(&full, text, size)));
-        ck_assert_str_eq(heard.endpoints[HELLO_ENDPOINTS_MAX - 1], "");
+        struct hello parsed;
+        ck_assert(discovery_parse_hello(&parsed, text, discovery_write_hello(&full, text, size)));
+        ck_assert_str_eq(parsed.endpoints[HELLO_ENDPOINTS_MAX - 1], "");
         for (int i = 0; i < HELLO_ENDPOINTS_MAX; i++) {
-            ck_assert(heard.endpoints[i][0] == '\0' ||
-                      strcmp(heard.endpoints[i], full.endpoints[i]) == 0);
+            ck_assert(parsed.endpoints[i][0] == '\0' ||
+                      strcmp(parsed.endpoints[i], full.endpoints[i]) == 0);
         }
     }
 }
 
-static const char *const no_hellos[] = {
+// The fields after "strict 1" are the id, the cluster, the expected voters, the version and the
+// flags.
+static const char *const invalid_hellos[] = {
     "",
     "strict 1 ",
     "strict 2 1 0 0 0 -",
-    "strict 1 0 0 0 0 -", // there is no id 0
+    "strict 1 0 0 0 0 -", // 0 is not a valid id
     "strict 1 1 0 0 0",
-    "strict 1 1 0 8 0 -", // more than can vote
+    "strict 1 1 0 8 0 -", // too many voters
     "strict 1 1 0 0 4294967296 -",
     "strict 1 -1 0 0 0 -",
     "strict 1  0 0 0 -",
@@ -75,13 +79,13 @@ static const char *const no_hellos[] = {
     "strict 1 1 0 a 0 -",
 };
 
-TEST(something_else_is_refused, .loops = sizeof no_hellos / sizeof no_hellos[0])
+TEST(malformed_hello_is_refused, .loops = sizeof invalid_hellos / sizeof invalid_hellos[0])
 {
     struct hello hello;
-    ck_assert(!discovery_parse_hello(&hello, no_hellos[_i], strlen(no_hellos[_i])));
+    ck_assert(!discovery_parse_hello(&hello, invalid_hellos[_i], strlen(invalid_hellos[_i])));
 }
 
-TEST(a_text_that_is_too_long_is_refused)
+TEST(oversized_hello_is_refused)
 {
     char text[HELLO_MAX + 1];
     struct hello hello;
@@ -92,8 +96,8 @@ TEST(a_text_that_is_too_long_is_refused)
     ck_assert(!discovery_parse_hello(&hello, text, HELLO_MAX + 1));
 }
 
-// The one that is connected stays, though it was silent for longest.
-TEST(a_full_table_forgets_who_was_silent_for_longest)
+// Neighbour 1 has been silent longest, but stays because it is connected.
+TEST(full_table_evicts_the_longest_silent_unconnected_neighbour)
 {
     struct neighbours all = {0};
     for (uint64_t id = 1; id <= NEIGHBOURS_MAX; id++) {

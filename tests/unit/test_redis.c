@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What a Redis is told and what it answers: where it is, commands, and answers that are bounded
-// whoever sends them.
+// Tests the parts of the Redis client that need no server: parsing a URL, encoding commands, and
+// parsing replies within limits of size and depth. Each test starts with a new reply parser.
 #include "daemon/config/redis_url.h"
 #include "directory/redis/resp.h"
 #include "harness/test.h"
@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-// --- Where it is ---------------------------------------------------------------------------------
+// --- URLs ----------------------------------------------------------------------------------------
 
 static void set_up(void);
 static void tear_down(void);
@@ -18,8 +18,8 @@ CASE("redis");
 
 static const struct {
     const char *url;
-    struct redis_url place;
-} places[] = {
+    struct redis_url parsed;
+} valid_urls[] = {
     {"redis://h", {.host = "h", .port = 6379}},
     {"redis://h/", {.host = "h", .port = 6379}},
     {"redis://h:1/65535", {.host = "h", .port = 1, .db = 65535}},
@@ -30,22 +30,22 @@ static const struct {
     {"unix:///x", {.path = "/x", .port = 6379}},
 };
 
-TEST(a_place_is_read, .loops = sizeof places / sizeof *places)
+TEST(valid_url_is_parsed, .loops = sizeof valid_urls / sizeof *valid_urls)
 {
-    struct redis_url place;
-    const char *error = redis_url_parse(places[_i].url, &place);
-    ck_assert_msg(error == NULL, "%s: %s", places[_i].url, error);
-    ck_assert_str_eq(place.host, places[_i].place.host);
-    ck_assert_str_eq(place.path, places[_i].place.path);
-    ck_assert_str_eq(place.user, places[_i].place.user);
-    ck_assert_str_eq(place.password, places[_i].place.password);
-    ck_assert_int_eq(place.port, places[_i].place.port);
-    ck_assert_int_eq(place.db, places[_i].place.db);
+    struct redis_url parsed;
+    const char *error = redis_url_parse(valid_urls[_i].url, &parsed);
+    ck_assert_msg(error == NULL, "%s: %s", valid_urls[_i].url, error);
+    ck_assert_str_eq(parsed.host, valid_urls[_i].parsed.host);
+    ck_assert_str_eq(parsed.path, valid_urls[_i].parsed.path);
+    ck_assert_str_eq(parsed.user, valid_urls[_i].parsed.user);
+    ck_assert_str_eq(parsed.password, valid_urls[_i].parsed.password);
+    ck_assert_int_eq(parsed.port, valid_urls[_i].parsed.port);
+    ck_assert_int_eq(parsed.db, valid_urls[_i].parsed.db);
 }
 
 static const struct {
     const char *url, *error;
-} no_places[] = {
+} invalid_urls[] = {
     {"", "must be redis://"},
     {"redis:h", "must be redis://"},
     {"unix://h/x", "must be redis://"},
@@ -67,29 +67,30 @@ static const struct {
     {"redis://:%zz@h", "%XX"},
 };
 
-TEST(what_is_no_place_is_refused, .loops = sizeof no_places / sizeof *no_places)
+TEST(invalid_url_is_refused_with_its_reason, .loops = sizeof invalid_urls / sizeof *invalid_urls)
 {
-    struct redis_url place;
-    const char *error = redis_url_parse(no_places[_i].url, &place);
-    ck_assert_msg(error != NULL, "%s is taken", no_places[_i].url);
-    ck_assert_msg(strstr(error, no_places[_i].error) != NULL, "%s: %s", no_places[_i].url, error);
+    struct redis_url parsed;
+    const char *error = redis_url_parse(invalid_urls[_i].url, &parsed);
+    ck_assert_msg(error != NULL, "%s is taken", invalid_urls[_i].url);
+    ck_assert_msg(strstr(error, invalid_urls[_i].error) != NULL, "%s: %s", invalid_urls[_i].url,
+                  error);
 }
 
 TEST(url_parts_have_length_limits)
 {
     char url[SECRET_MAX + 64];
-    struct redis_url place;
+    struct redis_url parsed;
     snprintf(url, sizeof url, "redis://:%08191d@h", 7);
-    ck_assert_ptr_null(redis_url_parse(url, &place));
+    ck_assert_ptr_null(redis_url_parse(url, &parsed));
     snprintf(url, sizeof url, "redis://:%08192d@h", 7);
-    ck_assert_ptr_nonnull(redis_url_parse(url, &place));
+    ck_assert_ptr_nonnull(redis_url_parse(url, &parsed));
     snprintf(url, sizeof url, "unix:///%0106d", 7);
-    ck_assert_ptr_null(redis_url_parse(url, &place));
+    ck_assert_ptr_null(redis_url_parse(url, &parsed));
     snprintf(url, sizeof url, "unix:///%0107d", 7);
-    ck_assert_ptr_nonnull(redis_url_parse(url, &place));
+    ck_assert_ptr_nonnull(redis_url_parse(url, &parsed));
 }
 
-// --- What it is told -----------------------------------------------------------------------------
+// --- Commands ------------------------------------------------------------------------------------
 
 TEST(commands_are_written_one_after_the_other)
 {
@@ -104,7 +105,7 @@ TEST(commands_are_written_one_after_the_other)
     resp_commands_free(&commands);
 }
 
-// --- What it answers -----------------------------------------------------------------------------
+// --- Replies -------------------------------------------------------------------------------------
 
 static struct resp_parser *replies;
 
@@ -124,7 +125,7 @@ static void feed(const char *text)
     resp_parser_feed(replies, text, strlen(text));
 }
 
-static struct resp_reply *take(void)
+static struct resp_reply *next_reply(void)
 {
     const char *why;
     struct resp_reply *reply = resp_parser_next(replies, &why);
@@ -132,17 +133,17 @@ static struct resp_reply *take(void)
     return reply;
 }
 
-TEST(answers_are_read_as_they_come)
+TEST(replies_are_parsed_from_single_bytes)
 {
     const char *why, *text = "*2\r\n$1\r\n0\r\n*3\r\n$2\r\nab\r\n:7\r\n$-1\r\n-OOM full\r\n";
     for (size_t i = 0; i < strlen(text) - 1; i++) {
         resp_parser_feed(replies, text + i, 1);
-        if (i < 31) { // the first is whole then
+        if (i < 31) { // the first reply is still incomplete
             ck_assert_ptr_null(resp_parser_next(replies, &why));
             ck_assert_ptr_null(why);
         }
     }
-    struct resp_reply *reply = take();
+    struct resp_reply *reply = next_reply();
     ck_assert(reply->type == RESP_ARRAY && reply->count == 2);
     ck_assert_ptr_null(resp_reply_error(reply));
     const struct resp_reply *items = reply->items[1];
@@ -152,7 +153,7 @@ TEST(answers_are_read_as_they_come)
     resp_reply_free(reply);
     ck_assert_ptr_null(resp_parser_next(replies, &why));
     feed("\n");
-    reply = take();
+    reply = next_reply();
     ck_assert_str_eq(resp_reply_error(reply), "OOM full");
     resp_reply_free(reply);
 }
@@ -160,28 +161,29 @@ TEST(answers_are_read_as_they_come)
 TEST(an_error_within_a_list_is_found)
 {
     feed("*2\r\n+OK\r\n*2\r\n:1\r\n-WRONGTYPE x\r\n");
-    struct resp_reply *reply = take();
+    struct resp_reply *reply = next_reply();
     ck_assert_str_eq(resp_reply_error(reply), "WRONGTYPE x");
     resp_reply_free(reply);
 }
 
 #define DEEP "*1\r\n*1\r\n*1\r\n"
 
-static const char *const no_answers[] = {
+static const char *const invalid_replies[] = {
     "HTTP/1.1 200 OK\r\n", "*1000000000\r\n", "*8193\r\n", (DEEP DEEP DEEP DEEP),
     // RESP3, which hiredis 1.x parses
     "#t\r\n", ",1.5\r\n", "*2\r\n:1\r\n#f\r\n", "%1\r\n:1\r\n:2\r\n", "~0\r\n", ">1\r\n:1\r\n",
     "(1\r\n", "=5\r\ntxt:a\r\n"};
 
-TEST(who_is_no_redis_is_told_from_one, .loops = sizeof no_answers / sizeof *no_answers)
+TEST(invalid_or_unsupported_reply_is_refused,
+     .loops = sizeof invalid_replies / sizeof *invalid_replies)
 {
     const char *why;
-    feed(no_answers[_i]);
+    feed(invalid_replies[_i]);
     ck_assert_ptr_null(resp_parser_next(replies, &why));
     ck_assert_ptr_nonnull(why);
 }
 
-TEST(an_answer_has_an_end)
+TEST(oversized_reply_is_refused)
 {
     const char *why = NULL;
     char part[1000];
@@ -198,12 +200,12 @@ TEST(an_answer_has_an_end)
     ck_assert_uint_lt(sent, RESP_MAX_BYTES + 2 * sizeof part);
 }
 
-TEST(many_short_answers_are_none_too_long)
+TEST(size_limit_applies_to_each_reply_separately)
 {
     const char *why;
     for (int i = 0; i < 20000; i++) {
         feed("+OK\r\n");
-        resp_reply_free(take());
+        resp_reply_free(next_reply());
     }
     feed("$3\r\na");
     ck_assert_ptr_null(resp_parser_next(replies, &why));
