@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Brokers of many kinds, and what the MQTT transport makes of each: those that close or say
-// nothing, that have limits, that leave requests unanswered, that throw clients off; names with
-// several addresses, websockets, and each fault of TLS.
+// Tests how the MQTT transport copes with different kinds of brokers: those that close the
+// connection or stay silent, have limits, leave requests unanswered, or evict clients. It also
+// tests host names with several addresses, WebSocket, and each kind of TLS failure.
+//
+// Both fixtures prepare the host `a` (host.h) without opening it. The first connects it to `fake`
+// (fake_broker.h), whose responses a test sets. The second connects it to a real mosquitto, which
+// the test starts. Protocol level 5 is MQTT 5, and level 4 is MQTT 3.1.1.
 #include "asyncactor/actor.h"
 #include "base/os/endpoint.h"
 #include "certificate.h"
@@ -26,10 +30,10 @@
 static struct host a;
 static struct fake_broker fake;
 
-// --- Names: each "dead" in front stands for an address at which nobody listens -------------------
+// --- Name lookups: each prefix "dead." adds an address at which nobody listens -------------------
 
-static atomic_bool has_dead_address; // every name has one in front
-static atomic_int paho_lookups;      // of names, by the thread that serves all of Paho's clients
+static atomic_bool has_dead_address; // every name resolves to a dead address first
+static atomic_int paho_lookups;      // name lookups by Paho's shared threads
 
 static struct addrinfo *add_address(const char *text, const char *service, struct addrinfo *next)
 {
@@ -71,7 +75,7 @@ void freeaddrinfo(struct addrinfo *found)
     }
 }
 
-// --- A broker of a few bytes ---------------------------------------------------------------------
+// --- The fake broker -----------------------------------------------------------------------------
 
 static void setup_fake(void)
 {
@@ -87,6 +91,7 @@ static void teardown_fake(void)
     host_stop(&a);
 }
 
+// Opens the host, joins the group "g", and waits until the link is up.
 static void come_up(void)
 {
     host_open(&a);
@@ -94,8 +99,8 @@ static void come_up(void)
     RUN_UNTIL(a.is_up, 15000);
 }
 
-// CONNACK of MQTT 5 with these properties.
-static void allow(const void *properties, size_t len)
+// Makes the broker accept MQTT 5 with a CONNACK that has these properties.
+static void set_connack_properties(const void *properties, size_t len)
 {
     fake.connack5[1] = (unsigned char)(3 + len);
     fake.connack5[4] = (unsigned char)len;
@@ -103,6 +108,7 @@ static void allow(const void *properties, size_t len)
     fake.connack5_len = 5 + len;
 }
 
+// Waits until the broker has acknowledged all of the host's requests so far.
 static void settle(void)
 {
     int64_t asked_ns = now_ns();
@@ -115,10 +121,10 @@ static void settle(void)
 FIXTURE(.set_up = setup_fake, .tear_down = teardown_fake, .timeout_s = 120);
 CASE("asking");
 
-TEST(a_broker_that_does_not_answer_mqtt_5_is_asked_in_3_1_1, .loops = 2)
+TEST(unanswered_mqtt_5_connect_causes_a_fallback_to_3_1_1, .loops = 2)
 {
-    fake.connack5_len = 0; // closes,
-    fake.is_mute5 = _i;    // or is silent
+    fake.connack5_len = 0; // the broker closes the connection in the first run,
+    fake.is_mute5 = _i;    // and stays silent in the second
     come_up();
     ck_assert_int_eq(fake.connections, 2);
     ck_assert_int_eq(fake.versions[0], 5);
@@ -126,11 +132,11 @@ TEST(a_broker_that_does_not_answer_mqtt_5_is_asked_in_3_1_1, .loops = 2)
     ck_assert(contains(a.logs, "the broker supports MQTT 3.1.1 but not MQTT 5\n"));
     fake_broker_drop(&fake);
     RUN_UNTIL(a.ups == 2, SOON_MS);
-    ck_assert_int_eq(fake.connections, 3); // it is remembered
+    ck_assert_int_eq(fake.connections, 3); // the transport remembers the working version
     ck_assert_int_eq(fake.versions[2], 4);
 }
 
-TEST(one_that_answers_neither_is_told_as_down)
+TEST(broker_that_answers_neither_version_is_reported_and_retried)
 {
     fake.connack5_len = fake.connack4_len = 0;
     host_open(&a);
@@ -141,14 +147,15 @@ TEST(one_that_answers_neither_is_told_as_down)
     RUN_UNTIL(a.is_up, SOON_MS);
 }
 
-static void announce_to(enum fake_presences presences)
+// `presences` selects which messages on presence topics the broker delivers back.
+static void come_up_and_announce(enum fake_presences presences)
 {
     fake.presences = presences;
     come_up();
     ck_assert_int_eq(host_announce(&a, "{}"), 0);
 }
 
-// Longer than the transport waits for its presence.
+// Checks that the connection lasts longer than the transport waits for its announcement's echo.
 static void assert_link_stays(void)
 {
     int connections = fake.connections;
@@ -159,34 +166,35 @@ static void assert_link_stays(void)
     ck_assert_int_eq(fake.connections, connections);
 }
 
-TEST(a_broker_that_withholds_presences_is_asked_in_3_1_1)
+TEST(announcements_withheld_over_mqtt_5_cause_a_fallback_to_3_1_1)
 {
-    announce_to(FAKE_UNRETAINED5);
+    come_up_and_announce(FAKE_UNRETAINED5);
     RUN_UNTIL(a.ups == 2, SOON_MS);
     ck_assert_int_eq(fake.versions[1], 4);
     ck_assert(contains(a.reasons, "does not forward presence messages over MQTT 5"));
 }
 
-TEST(a_refused_3_1_1_is_not_tried_for_presences_again)
+TEST(refused_fallback_for_announcements_is_not_tried_again)
 {
-    fake.connack4[3] = 1; // not this version
-    announce_to(FAKE_UNRETAINED5);
+    fake.connack4[3] = 1; // Unacceptable protocol version
+    come_up_and_announce(FAKE_UNRETAINED5);
     RUN_UNTIL(a.ups == 2, 2 * SOON_MS);
     ck_assert_int_eq(fake.versions[2], 5);
     assert_link_stays();
 }
 
-// The second user may read no presence at all: another version would not help.
-TEST(presences_give_no_other_reason_to_leave_mqtt_5, .loops = 2)
+// In the second run the user may read no presence topic, so another version would not help.
+TEST(mqtt_5_is_kept_if_all_or_no_presence_messages_arrive, .loops = 2)
 {
-    announce_to(_i == 0 ? FAKE_ALL : FAKE_NONE);
+    come_up_and_announce(_i == 0 ? FAKE_ALL : FAKE_NONE);
     assert_link_stays();
 }
 
 // --- Wills ---------------------------------------------------------------------------------------
 
+// `taken` is the size of the will in the CONNECT that the broker accepts, or -1 for no will.
 static const struct {
-    int refused; // a will of so many bytes, and less
+    int refused; // the broker refuses a will of up to this many bytes
     int version, connections, taken;
     const char *log;
 } wills[] = {
@@ -196,7 +204,7 @@ static const struct {
     {1, 4, 4, -1, "the broker accepts no will"},
 };
 
-TEST(a_will_that_is_refused_is_given_up, .loops = COUNT(wills))
+TEST(refused_will_is_replaced_or_omitted, .loops = COUNT(wills))
 {
     fake.will_max = wills[_i].refused;
     fake.connack5_len = wills[_i].version == 5 ? 5 : 0;
@@ -208,11 +216,11 @@ TEST(a_will_that_is_refused_is_given_up, .loops = COUNT(wills))
     int connections = fake.connections;
     fake_broker_drop(&fake);
     RUN_UNTIL(a.ups == 2, SOON_MS);
-    ck_assert_int_eq(fake.connections, connections + 1); // it is remembered
+    ck_assert_int_eq(fake.connections, connections + 1); // no refused will is tried again
 }
 
-// A broker that has no way to say so closes the connection.
-TEST(a_will_may_be_what_a_connection_is_closed_for)
+// A broker that has no reason code for a refused will closes the connection instead.
+TEST(will_is_omitted_if_the_broker_closes_the_connection_for_it)
 {
     fake.will_max = 9;
     fake.closes_for_will = true;
@@ -227,11 +235,11 @@ CASE("limits");
 TEST(no_packet_is_larger_than_the_broker_allows)
 {
     char text[300] = "";
-    allow("\x27\0\0\x01\0", 5); // Maximum Packet Size: 256
+    set_connack_properties("\x27\0\0\x01\0", 5); // Maximum Packet Size: 256
     come_up();
-    size_t most = transport_mqtt.packet_max(a.transport, "g");
-    ck_assert_int_eq(host_send(&a, "g", text, most), 0);
-    ck_assert_int_eq(host_send(&a, "g", text, most + 10), -EMSGSIZE);
+    size_t max_len = transport_mqtt.packet_max(a.transport, "g");
+    ck_assert_int_eq(host_send(&a, "g", text, max_len), 0);
+    ck_assert_int_eq(host_send(&a, "g", text, max_len + 10), -EMSGSIZE);
     memset(text, 'x', sizeof text - 1);
     ck_assert_int_eq(host_publish(&a, "actor/g/event", text, false), -EMSGSIZE);
     settle();
@@ -241,7 +249,8 @@ TEST(no_packet_is_larger_than_the_broker_allows)
     ck_assert_int_eq(a.downs, 0);
 }
 
-TEST(a_limit_that_is_not_told_is_found_out)
+// Each packet that the broker refuses as too large costs the connection, and halves the limit.
+TEST(undeclared_size_limit_is_found_by_halving)
 {
     char text[600] = "";
     fake.payload_max = 200;
@@ -256,7 +265,7 @@ TEST(a_limit_that_is_not_told_is_found_out)
     ck_assert_int_eq(a.downs, 2);
 }
 
-TEST(one_that_ends_the_connection_for_a_retained_message_gets_no_other)
+TEST(nothing_more_is_retained_after_a_disconnect_for_a_retained_message)
 {
     fake.ends_for_retained = true;
     come_up();
@@ -266,9 +275,9 @@ TEST(one_that_ends_the_connection_for_a_retained_message_gets_no_other)
     ck_assert_int_eq(fake.retained, 1);
 }
 
-TEST(nothing_is_retained_where_that_is_refused)
+TEST(nothing_is_retained_if_the_broker_declares_no_support)
 {
-    allow("\x25\0", 2); // Retain Available: no
+    set_connack_properties("\x25\0", 2); // Retain Available: no
     come_up();
     ck_assert_int_eq(host_announce(&a, "{}"), 0);
     ck_assert_int_eq(host_publish(&a, "actor/g/leader", "{}", true), 0);
@@ -277,9 +286,9 @@ TEST(nothing_is_retained_where_that_is_refused)
     ck_assert_int_eq(fake.retained, 0);
 }
 
-TEST(a_broker_without_qos_1_is_not_sent_any)
+TEST(broker_without_qos_1_gets_no_qos_1_publish)
 {
-    allow("\x24\0", 2); // Maximum QoS: 0
+    set_connack_properties("\x24\0", 2); // Maximum QoS: 0
     come_up();
     host_say(&a, "g", "beacon");
     settle();
@@ -288,9 +297,9 @@ TEST(a_broker_without_qos_1_is_not_sent_any)
     ck_assert_int_eq(a.downs, 0);
 }
 
-TEST(one_publish_at_a_time_is_enough)
+TEST(burst_is_acknowledged_with_a_receive_maximum_of_1)
 {
-    allow("\x21\0\x01", 3); // Receive Maximum: 1
+    set_connack_properties("\x21\0\x01", 3); // Receive Maximum: 1
     come_up();
     for (int i = 0; i < 20; i++) {
         host_say(&a, "g", "beacon");
@@ -301,7 +310,7 @@ TEST(one_publish_at_a_time_is_enough)
 TEST(the_host_learns_of_the_brokers_keepalive)
 {
     a.config.keepalive_ns = 60 * INT64_C(1000000000);
-    allow("\x13\0\x0a", 3); // Server Keep Alive: 10 s
+    set_connack_properties("\x13\0\x0a", 3); // Server Keep Alive: 10 s
     come_up();
     ck_assert_int_eq(transport_mqtt.keepalive_ns(a.transport), INT64_C(10000000000));
     ck_assert_int_eq(fake.keepalives[1], 10);
@@ -311,18 +320,20 @@ TEST(the_host_learns_of_the_brokers_keepalive)
 
 CASE("answers");
 
-TEST(a_proof_comes_though_unsubscribing_is_not_answered)
+TEST(acknowledgements_arrive_although_unsubscribe_is_unanswered)
 {
     fake.is_mute_unsub = true;
     come_up();
-    for (int i = 0; i < 40; i++) { // more than may be under way
+    for (int i = 0; i < 40; i++) { // more requests than may be in flight
         settle();
     }
     ck_assert_int_eq(a.downs, 0);
 }
 
-// The host asks again a quarter of the keepalive later.
-TEST(a_proof_that_is_not_answered_is_replaced, .loops = 2)
+// For prove(), the transport sends a request that has no effect. When the host calls again, a
+// quarter of the keepalive later, the transport replaces an unanswered request with another type.
+// The broker ignores UNSUBSCRIBE, and in the second run SUBSCRIBE too.
+TEST(unanswered_prove_request_is_replaced_by_another_type, .loops = 2)
 {
     come_up();
     settle();
@@ -337,8 +348,8 @@ TEST(a_proof_that_is_not_answered_is_replaced, .loops = 2)
     RUN_UNTIL(a.proved_ns >= asked_ns, SOON_MS);
 }
 
-// A broker may say nothing to what a user must not publish.
-TEST(a_topic_that_is_not_confirmed_holds_up_no_other)
+// A broker may send no response to a publish that its ACL denies.
+TEST(unacknowledged_topic_does_not_block_other_topics)
 {
     fake.mute_topic = "actor/g/event";
     come_up();
@@ -350,8 +361,9 @@ TEST(a_topic_that_is_not_confirmed_holds_up_no_other)
     ck_assert_int_eq(a.downs, 0);
 }
 
-// Those give their places back: 10 s later, as others may be slow.
-TEST(publishes_that_are_not_confirmed_hold_up_nobody)
+// An unacknowledged publish stops counting as in flight only after 10 s, because a broker may just
+// be slow.
+TEST(unacknowledged_publishes_time_out_and_later_ones_are_sent)
 {
     fake.is_mute_pub = true;
     come_up();
@@ -360,48 +372,48 @@ TEST(publishes_that_are_not_confirmed_hold_up_nobody)
     }
     int64_t last_ns = now_ns();
     host_say(&a, "g", "last");
-    RUN_UNTIL(a.proved_ns >= last_ns, 45000); // it has come back
+    RUN_UNTIL(a.proved_ns >= last_ns, 45000); // the last packet has been echoed
     ck_assert(contains(a.logs, "the broker did not acknowledge a request for "));
 }
 
-// The user's rights were taken back, and the broker does not say so.
-TEST(a_group_that_falls_silent_is_told_as_down)
+// The user's access to the topic is revoked, and the broker reports no error.
+TEST(group_topic_that_falls_silent_takes_the_link_down)
 {
     come_up();
     fake.mute_topic = fake.withheld = "actor/g";
     host_say(&a, "g", "beacon");
     for (int i = 0; i < 150 && a.is_up; i++) {
-        host_prove(&a); // which the broker confirms
+        host_prove(&a); // the broker acknowledges this request
         hosts_run_for(100);
     }
     ck_assert_msg(a.downs > 0, "not in time: the link stays up");
     ck_assert(contains(a.reasons, "accepts messages on actor/g but does not deliver them"));
 }
 
-// --- Those who are thrown off --------------------------------------------------------------------
+// --- Evicted clients -----------------------------------------------------------------------------
 
 CASE("thrown off");
 
-static void throw_off(struct host *host)
+static void evict_client(struct host *host)
 {
     (void)host;
     fake_broker_send(&fake, (const unsigned char[]){0xe0, 2, 0x8e, 0}, 4); // Session taken over
 }
 
-TEST(one_that_is_thrown_off_waits_longer_each_time)
+TEST(evicted_client_waits_longer_before_each_reconnect)
 {
-    a.in_up = throw_off;
+    a.in_up = evict_client;
     host_open(&a);
     hosts_run_for(10000);
     ck_assert_int_ge(fake.connections, 5);
-    ck_assert_int_le(fake.connections, 9); // 0.1 s, doubled each time
+    ck_assert_int_le(fake.connections, 9); // the delay starts at 0.1 s and doubles
     ck_assert(contains(a.logs, "Likely cause: another client connects with the same identifier"));
 }
 
-TEST(the_client_identifier_may_be_chosen)
+TEST(eviction_log_names_the_configured_client_identifier)
 {
     a.config.client_id = "device-7";
-    a.in_up = throw_off;
+    a.in_up = evict_client;
     host_open(&a);
     RUN_UNTIL(contains(a.logs, "(device-7)"), SOON_MS);
 }
@@ -438,7 +450,7 @@ static void teardown_real(void)
 FIXTURE(.set_up = setup_real, .tear_down = teardown_real, .timeout_s = 120);
 CASE("real ones");
 
-// The library would answer the broker for ever.
+// Paho's threads would keep the connection alive for ever, so the transport must end it.
 TEST(a_program_that_hangs_loses_its_link)
 {
     struct host b;
@@ -465,8 +477,9 @@ TEST(a_program_that_hangs_loses_its_link)
     host_stop(&b);
 }
 
-// Mosquitto ends when it has no other listener.
-static const char *websockets(void)
+// Returns the configuration for WebSocket. It adds a plain listener, because mosquitto exits
+// without one.
+static const char *websocket_settings(void)
 {
     static char lines[128];
     snprintf(lines, sizeof lines,
@@ -475,9 +488,9 @@ static const char *websockets(void)
     return lines;
 }
 
-TEST(a_websocket_will_do)
+TEST(link_works_over_websocket)
 {
-    mosquitto_run(&broker, websockets());
+    mosquitto_run(&broker, websocket_settings());
     a.config.scheme = "ws";
     come_up();
     settle();
@@ -485,7 +498,8 @@ TEST(a_websocket_will_do)
 
 // --- TLS -----------------------------------------------------------------------------------------
 
-// Runs it with a certificate that is valid between these days; the host trusts it or not.
+// Starts mosquitto with TLS and the further configuration in `lines`. Its certificate is valid from
+// `from` until `until`, in days from now. The host trusts the certificate if `is_trusted`.
 static void run_with_tls(int from, int until, bool is_trusted, const char *lines)
 {
     char certificate[128], key[128], all[512];
@@ -516,7 +530,7 @@ static const struct {
      "TLS: the broker requires a client certificate, and this node has none\n"},
 };
 
-TEST(each_fault_of_tls_has_its_name, .loops = COUNT(faults))
+TEST(each_tls_failure_has_its_own_down_reason, .loops = COUNT(faults))
 {
     run_with_tls(faults[_i].from, faults[_i].until, faults[_i].is_trusted, faults[_i].lines);
     a.config.address = faults[_i].host;
@@ -525,7 +539,7 @@ TEST(each_fault_of_tls_has_its_name, .loops = COUNT(faults))
     ck_assert_msg(contains(a.reasons, faults[_i].reason), "%s", a.reasons);
 }
 
-TEST(a_port_without_tls_is_told)
+TEST(port_without_tls_is_reported)
 {
     mosquitto_run(&broker, "allow_anonymous true\n");
     setenv("SSL_CERT_FILE", "/dev/null", 1); // a busy machine needs seconds to load its own CAs
@@ -535,10 +549,10 @@ TEST(a_port_without_tls_is_told)
     ck_assert_msg(contains(a.reasons, "the server does not speak TLS\n"), "%s", a.reasons);
 }
 
-TEST(a_websocket_may_have_tls_and_a_protocol_be_named, .loops = 2)
+TEST(mqtts_and_wss_connect_with_the_alpn_option, .loops = 2)
 {
     static const struct actor_transport_option options[] = {{"alpn", "mqtt"}, {NULL, NULL}};
-    run_with_tls(-1, 1, true, _i ? websockets() : "");
+    run_with_tls(-1, 1, true, _i ? websocket_settings() : "");
     a.config.scheme = _i ? "wss" : "mqtts";
     a.config.options = options;
     come_up();
@@ -555,9 +569,9 @@ static void run_for_scheme(const char *scheme)
 {
     bool is_websocket = scheme[0] == 'w';
     if (strcmp(scheme, "mqtts") == 0 || strcmp(scheme, "wss") == 0) {
-        run_with_tls(-1, 1, true, is_websocket ? websockets() : "");
+        run_with_tls(-1, 1, true, is_websocket ? websocket_settings() : "");
     } else {
-        mosquitto_run(&broker, is_websocket ? websockets() : "allow_anonymous true\n");
+        mosquitto_run(&broker, is_websocket ? websocket_settings() : "allow_anonymous true\n");
     }
     a.config.scheme = scheme;
 }

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Tests how the MQTT transport tells who is there (rule H1), with real mosquitto processes:
-// what others announce, what the broker keeps of it, and what is left of that when they go.
+// Tests how the MQTT transport reports who is there (rule H1). A node announces itself with a
+// retained message on actor/@/NAME, and its close or its will clears that message. A query on
+// actor/@/ asks nodes to repeat their announcements.
+//
+// Most tests start a real mosquitto; the fixture only reserves its port and directory. Each node is
+// a `struct host` (host.h), whose `peers` has a line for each presence notification: "+NAME
+// ANNOUNCEMENT" for a node that is here, and "-NAME " for a node that is gone.
 #include "fake_broker.h"
 #include "harness/test.h"
 #include "host.h"
@@ -53,7 +58,7 @@ static void announce(struct host *host, const char *about)
     hosts_turn(0);
 }
 
-// Waits until the broker has confirmed what this host asked so far, and so has told what it knew.
+// Waits until the broker has acknowledged all of the host's requests so far.
 static void settle(struct host *host)
 {
     int64_t asked_ns = now_ns();
@@ -77,8 +82,8 @@ static int count_lines(const struct host *host, const char *line)
     return count;
 }
 
-// Sees that a newcomer is told this.
-static void assert_among_kept(const char *expected)
+// Checks that a newcomer's presence notifications include `expected`.
+static void assert_retained_includes(const char *expected)
 {
     struct host host;
     start_host(&host, "newcomer");
@@ -86,19 +91,19 @@ static void assert_among_kept(const char *expected)
     host_stop(&host);
 }
 
-// Sees that a newcomer is told this and no more. "": nothing.
-static void assert_kept(const char *expected)
+// Checks that a newcomer's presence notifications are exactly `expected`, which may be empty.
+static void assert_retained_equals(const char *expected)
 {
     struct host host;
     start_host(&host, "newcomer");
     RUN_UNTIL(contains(host.peers, expected), SOON_MS);
-    settle(&host); // the broker knows what it has asked for,
-    settle(&host); // and has sent that
+    settle(&host); // the broker has handled the subscription,
+    settle(&host); // and has sent the retained messages
     ck_assert_str_eq(host.peers, expected);
     host_stop(&host);
 }
 
-// Another process, which announces itself as `name` until it is killed.
+// Starts another process, which announces itself as `name` and runs until it is killed.
 static pid_t fork_host(const char *name)
 {
     pid_t pid = fork();
@@ -115,17 +120,17 @@ static pid_t fork_host(const char *name)
     return pid;
 }
 
-static void end_forked(pid_t pid)
+static void kill_forked_host(pid_t pid)
 {
     ck_assert_int_eq(kill(pid, SIGKILL), 0);
     waitpid(pid, NULL, 0);
 }
 
-// --- Coming --------------------------------------------------------------------------------------
+// --- Arriving ------------------------------------------------------------------------------------
 
 FIXTURE(.set_up = setup, .tear_down = teardown, .timeout_s = 60);
 
-TEST(tells_of_others_and_not_of_itself)
+TEST(node_is_notified_of_other_nodes_but_not_of_itself)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -146,7 +151,7 @@ TEST(tells_of_others_and_not_of_itself)
     host_stop(&b);
 }
 
-TEST(what_is_announced_before_up_is_told_then)
+TEST(announcement_made_while_down_is_published_once_the_link_is_up)
 {
     struct host a;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -157,11 +162,11 @@ TEST(what_is_announced_before_up_is_told_then)
     ck_assert_int_eq(host_announce(&a, "{\"n\":1}"), 0);
     RUN_UNTIL(a.is_up, SOON_MS);
     settle(&a);
-    assert_kept("+a {\"n\":1}\n");
+    assert_retained_equals("+a {\"n\":1}\n");
     host_stop(&a);
 }
 
-TEST(announces_again_when_the_broker_is_back)
+TEST(announcement_is_repeated_after_a_broker_restart)
 {
     struct host a;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -173,11 +178,11 @@ TEST(announces_again_when_the_broker_is_back)
     mosquitto_run(&broker, "allow_anonymous true\n");
     RUN_UNTIL(a.is_up, SOON_MS);
     settle(&a);
-    assert_kept("+a {\"n\":1}\n");
+    assert_retained_equals("+a {\"n\":1}\n");
     host_stop(&a);
 }
 
-TEST(what_is_too_long_is_not_announced)
+TEST(oversized_announcement_is_rejected_and_the_previous_one_stays)
 {
     struct host a;
     char about[ABOUT_MAX + 2] = "";
@@ -187,17 +192,17 @@ TEST(what_is_too_long_is_not_announced)
     memset(about, 'x', ABOUT_MAX + 1);
     ck_assert_int_eq(host_announce(&a, about), -EMSGSIZE);
     settle(&a);
-    assert_kept("+a {}\n");
+    assert_retained_equals("+a {}\n");
     about[ABOUT_MAX] = '\0';
     announce(&a, about);
     settle(&a);
-    assert_among_kept("+a xxx");
+    assert_retained_includes("+a xxx");
     host_stop(&a);
 }
 
-// --- Going ---------------------------------------------------------------------------------------
+// --- Leaving -------------------------------------------------------------------------------------
 
-TEST(a_close_takes_back_what_was_announced)
+TEST(orderly_or_abrupt_close_clears_the_announcement)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -209,26 +214,27 @@ TEST(a_close_takes_back_what_was_announced)
         host_close(&a, orderly);
         RUN_UNTIL(count_lines(&b, "-a \n") == orderly + 1, 1000);
         host_stop(&a);
-        assert_kept("");
+        assert_retained_equals("");
     }
     host_stop(&b);
 }
 
-TEST(the_will_of_a_killed_process_takes_it_back)
+TEST(will_of_a_killed_process_clears_its_announcement)
 {
     struct host b;
     mosquitto_run(&broker, "allow_anonymous true\n");
     pid_t pid = fork_host("a");
     start_host(&b, "b");
     RUN_UNTIL(contains(b.peers, "+a {\"of\":\"another process\"}\n"), SOON_MS);
-    end_forked(pid);
+    kill_forked_host(pid);
     RUN_UNTIL(contains(b.peers, "-a \n"), 1000);
-    assert_kept("");
+    assert_retained_equals("");
     host_stop(&b);
 }
 
-// A process that is restarted may be up before its predecessor's connection is found dead.
-TEST(the_will_of_another_of_its_name_is_contradicted)
+// A restarted process may be up before the broker notices that the old process's connection is
+// dead.
+TEST(node_announces_again_after_the_will_of_its_previous_process)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -238,17 +244,17 @@ TEST(the_will_of_another_of_its_name_is_contradicted)
     start_host(&a, "a");
     announce(&a, "{\"n\":1}");
     RUN_UNTIL(contains(b.peers, "+a {\"n\":1}\n"), SOON_MS);
-    end_forked(pid);
+    kill_forked_host(pid);
     RUN_UNTIL(contains(b.peers, "-a \n"), 1000);
     RUN_UNTIL(count_lines(&b, "+a {\"n\":1}\n") == 2, 1000);
-    assert_kept("+a {\"n\":1}\n");
+    assert_retained_equals("+a {\"n\":1}\n");
     host_stop(&a);
     host_stop(&b);
 }
 
-// --- What the broker kept of others --------------------------------------------------------------
+// --- Queries -------------------------------------------------------------------------------------
 
-TEST(whoever_is_asked_announces_itself_again)
+TEST(empty_query_makes_a_node_repeat_its_announcement)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -261,13 +267,13 @@ TEST(whoever_is_asked_announces_itself_again)
     }
     RUN_UNTIL(count_lines(&b, "+a {}\n") == 2, 1000);
     hosts_run_for(600);
-    ck_assert_int_le(count_lines(&b, "+a {}\n"), 4); // not for each of them
+    ck_assert_int_le(count_lines(&b, "+a {}\n"), 4); // the ten queries share their responses
     host_stop(&a);
     host_stop(&b);
 }
 
-// All hear an answer, so of many only a few are asked at a time.
-TEST(whoever_is_not_named_need_not_answer)
+// Every response reaches all nodes, so a query names only a few nodes at a time.
+TEST(node_responds_to_a_list_of_names_only_if_it_is_listed)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -284,7 +290,7 @@ TEST(whoever_is_not_named_need_not_answer)
     host_stop(&b);
 }
 
-TEST(whoever_leaves_is_not_announced_again)
+TEST(closing_node_does_not_respond_to_a_pending_query)
 {
     struct host a, b;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -293,13 +299,13 @@ TEST(whoever_leaves_is_not_announced_again)
     announce(&a, "{}");
     settle(&a);
     publish(&b, "actor/@/", "", false);
-    settle(&a); // it has heard that, and is about to answer
+    settle(&a); // a has received the query, and is about to respond
     mosquitto_signal(&broker, SIGSTOP);
     host_close(&a, true);
     hosts_run_for(600);
     mosquitto_signal(&broker, SIGCONT);
     RUN_UNTIL(a.closeds == 1, 2000);
-    assert_kept("");
+    assert_retained_equals("");
     host_stop(&a);
     host_stop(&b);
 }
@@ -310,8 +316,10 @@ static void wake_and_close(uv_async_t *wakeup)
     uv_close((uv_handle_t *)wakeup, NULL);
 }
 
-// The worker's last wake-up can stay unread. A test that spun on it would stop the virtual clock.
-TEST(a_closed_host_does_not_end_a_wait)
+// This tests hosts_turn() itself. The last wake-up from the transport's worker thread can stay
+// unread in a loop that has ended. A wait that returned at once for it would spin, and so stop the
+// virtual clock.
+TEST(unread_wakeup_of_an_ended_loop_does_not_shorten_a_wait)
 {
     struct host a;
     uv_async_t wakeup;
@@ -325,21 +333,25 @@ TEST(a_closed_host_does_not_end_a_wait)
     host_stop(&a);
 }
 
-// --- Many at once --------------------------------------------------------------------------------
+// --- Large groups --------------------------------------------------------------------------------
 
-static bool has_no_chance; // so each random time is half of what it may be
+static bool getrandom_fails; // each random delay is then half of its maximum
 
 ssize_t getrandom(void *bytes, size_t size, unsigned flags)
 {
-    return has_no_chance ? -1 : syscall(SYS_getrandom, bytes, size, flags);
+    return getrandom_fails ? -1 : syscall(SYS_getrandom, bytes, size, flags);
 }
 
+// `greetings` is how often the transport asks the host for a probe packet. A host that only listens
+// is asked too, but supplies none.
 static const struct {
-    bool is_another_heard, listens;
+    bool receives_beacons, listens;
     int greetings;
 } crowds[] = {{true, false, 0}, {false, false, 1}, {false, true, 1}};
 
-TEST(in_a_crowd_a_node_greets_where_it_hears_nobody, .loops = 3)
+// From 32 retained announcements on, the transport regards the group as a crowd. A probe would go
+// to all of those nodes, so a packet from another node serves instead to show that the topic works.
+TEST(node_in_a_crowd_probes_only_a_topic_without_traffic, .loops = 3)
 {
     struct host a, b;
     char topic[32];
@@ -350,7 +362,7 @@ TEST(in_a_crowd_a_node_greets_where_it_hears_nobody, .loops = 3)
         snprintf(topic, sizeof topic, "actor/@/other%02d", i);
         publish(&a, topic, "{}", true);
     }
-    has_no_chance = true;
+    getrandom_fails = true;
     host_prepare(&b, &transport_mqtt, "b");
     b.config.address = "127.0.0.1";
     b.config.port = broker.port;
@@ -358,13 +370,13 @@ TEST(in_a_crowd_a_node_greets_where_it_hears_nobody, .loops = 3)
     host_open(&b);
     host_join(&b, "g");
     for (int i = 0; i < SOON_MS / 10 && !b.is_up; i++) {
-        if (crowds[_i].is_another_heard) {
+        if (crowds[_i].receives_beacons) {
             host_say(&a, "g", "beacon");
         }
         hosts_run_for(10);
     }
     ck_assert_msg(b.is_up, "not in time: b is not up");
-    ck_assert_msg(!crowds[_i].is_another_heard || b.greetings == 0,
+    ck_assert_msg(!crowds[_i].receives_beacons || b.greetings == 0,
                   "not in time: b has heard no beacon in the half second before its greeting");
     ck_assert_int_eq(b.greetings, crowds[_i].greetings);
     host_join(&b, "later");
@@ -373,9 +385,9 @@ TEST(in_a_crowd_a_node_greets_where_it_hears_nobody, .loops = 3)
     host_stop(&b);
 }
 
-// --- What is kept for a time ---------------------------------------------------------------------
+// --- Expiry --------------------------------------------------------------------------------------
 
-TEST(the_broker_forgets_what_is_kept_for_a_time)
+TEST(retained_message_from_keep_expires_after_its_time)
 {
     struct host a;
     mosquitto_run(&broker, "allow_anonymous true\n");
@@ -383,15 +395,15 @@ TEST(the_broker_forgets_what_is_kept_for_a_time)
     ck_assert_int_eq(host_keep(&a, "actor/@/long", "{}", 60), 0);
     ck_assert_int_eq(host_keep(&a, "actor/@/short", "{}", 4), 0);
     settle(&a);
-    assert_among_kept("+short {}\n");
+    assert_retained_includes("+short {}\n");
     hosts_run_for(4000);
-    assert_kept("+long {}\n");
+    assert_retained_equals("+long {}\n");
     host_stop(&a);
 }
 
-// --- What is not as it should be -----------------------------------------------------------------
+// --- Invalid input and denied topics -------------------------------------------------------------
 
-TEST(what_others_say_there_does_no_harm)
+TEST(invalid_messages_on_presence_topics_are_ignored)
 {
     struct host a, b;
     char about[ABOUT_MAX + 2] = "", topic[128];
@@ -407,7 +419,7 @@ TEST(what_others_say_there_does_no_harm)
     publish(&b, topic, "{}", true);
     publish(&b, "actor/@", "", false);
     publish(&b, "actor/@/nobody", "", true);
-    publish(&b, "actor/@/a", "{\"a\":\"lie\"}", true); // of its own name
+    publish(&b, "actor/@/a", "{\"a\":\"lie\"}", true); // under a's own name
     RUN_UNTIL(strcmp(a.peers, "-nobody \n") == 0, SOON_MS);
     settle(&a);
     ck_assert_str_eq(a.peers, "-nobody \n");
@@ -416,19 +428,19 @@ TEST(what_others_say_there_does_no_harm)
     host_stop(&b);
 }
 
-static void send_kept(struct fake_broker *fake, const char *name)
+static void send_retained_announcement(struct fake_broker *fake, const char *name)
 {
     unsigned char bytes[64] = {0x31};
     size_t len = (size_t)snprintf((char *)bytes + 4, sizeof bytes - 4, "actor/@/%s", name);
     bytes[1] = (unsigned char)(2 + len + 1 + 2);
     bytes[3] = (unsigned char)len;
-    bytes[4 + len + 1] = '{'; // behind no properties
+    bytes[4 + len + 1] = '{'; // the byte before it is the length of the properties, 0
     bytes[4 + len + 2] = '}';
     fake_broker_send(fake, bytes, 4 + len + 3);
 }
 
-// Not every broker refuses them.
-TEST(a_name_with_control_characters_is_nobody)
+// Not every broker refuses a topic with control characters.
+TEST(announcement_with_control_characters_in_its_name_is_ignored)
 {
     struct host a;
     struct fake_broker fake;
@@ -438,9 +450,9 @@ TEST(a_name_with_control_characters_is_nobody)
     a.config.port = fake.port;
     host_open(&a);
     RUN_UNTIL(a.is_up, SOON_MS);
-    send_kept(&fake, "x\ny");
-    send_kept(&fake, "\177");
-    send_kept(&fake, "z");
+    send_retained_announcement(&fake, "x\ny");
+    send_retained_announcement(&fake, "\177");
+    send_retained_announcement(&fake, "z");
     RUN_UNTIL(a.peers[0] != '\0', SOON_MS);
     ck_assert_str_eq(a.peers, "+z {}\n");
     ck_assert(a.is_up);
@@ -448,7 +460,7 @@ TEST(a_name_with_control_characters_is_nobody)
     host_stop(&a);
 }
 
-TEST(a_broker_may_refuse_all_this)
+TEST(groups_work_although_presence_topics_are_denied)
 {
     struct host a, b;
     char lines[256];
