@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// MQTT before the suite for all transports, on a real mosquitto.
+// Runs the conformance suite on the MQTT transport, with a real mosquitto.
 #include "conformance.h"
 #include "fake_broker.h"
 #include "mosquitto.h"
@@ -11,24 +11,25 @@
 #include <sys/socket.h>
 
 static struct mosquitto broker;
-static bool is_deaf[CONFORMANCE_ENDS_MAX];
+static bool is_write_only[CONFORMANCE_ENDS_MAX];
 static const char *const users[CONFORMANCE_ENDS_MAX] = {"0", "1", "2", "3", "4"};
 
-// Returns the path. One that may write and not read is confirmed its subscription all the same.
-static const char *write_rules(void)
+// Writes the broker's ACL and returns its path. The broker acknowledges the subscription of a user
+// who may only write, but delivers nothing on it.
+static const char *write_acl(void)
 {
     char rules[1024] = "";
     for (int end = 0; end < CONFORMANCE_ENDS_MAX; end++) {
         size_t used = strlen(rules);
         snprintf(rules + used, sizeof rules - used, "user %s\ntopic %s #\ntopic read +/@/#\n",
-                 users[end], is_deaf[end] ? "write" : "readwrite");
+                 users[end], is_write_only[end] ? "write" : "readwrite");
     }
     return mosquitto_file(&broker, "rules", rules);
 }
 
 static void make_broker(void)
 {
-    memset(is_deaf, 0, sizeof is_deaf);
+    memset(is_write_only, 0, sizeof is_write_only);
     mosquitto_init(&broker);
 }
 
@@ -44,33 +45,33 @@ static void write_address(int end, struct actor_transport_config *config)
     config->user = users[end];
 }
 
-// Starts a broker that keeps all that a frozen reader does not take.
+// Starts a broker that queues without limit for a frozen reader.
 static void start_broker(int end)
 {
     (void)end;
     if (broker.pid == 0) {
         char lines[256];
         snprintf(lines, sizeof lines, "allow_anonymous true\nmax_queued_messages 0\nacl_file %s\n",
-                 write_rules());
+                 write_acl());
         mosquitto_run(&broker, lines);
     }
 }
 
-static void set_deaf(int end, bool deaf)
+static void set_write_only(int end, bool write_only)
 {
-    is_deaf[end] = deaf;
-    write_rules();
+    is_write_only[end] = write_only;
+    write_acl();
     mosquitto_signal(&broker, SIGHUP);
 }
 
 static void deafen(int end)
 {
-    set_deaf(end, true);
+    set_write_only(end, true);
 }
 
 static void undeafen(int end)
 {
-    set_deaf(end, false);
+    set_write_only(end, false);
 }
 
 static void kill_broker(int end)
@@ -96,11 +97,11 @@ static uint64_t lost_in_line(const char *line)
     return contains(line, "the broker is too slow");
 }
 
-// --- A broker that means harm ------------------------------------------------------------------
+// --- A broker that sends malformed packets -----------------------------------------------------
 
 static struct fake_broker hostile;
 
-static void become_hostile(struct host *host)
+static void start_hostile(struct host *host)
 {
     fake_broker_start(&hostile, &host->loop);
     host->config.address = "127.0.0.1";
@@ -114,24 +115,23 @@ static void send_hostile(const void *bytes, size_t len)
     }
 }
 
-// PUBLISH, QoS 0, without properties.
+// Writes a PUBLISH packet with QoS 0 and no properties.
 static size_t write_publish(const char *group, const char *payload, void *out, size_t size)
 {
     char topic[128];
     int topic_len = snprintf(topic, sizeof topic, "actor/%s", group);
     int rest = 2 + topic_len + 1 + (int)strlen(payload);
-    ck_assert_int_lt(rest, 128); // one byte of length
+    ck_assert_int_lt(rest, 128); // the length must fit in one byte
     int len = snprintf(out, size, "0%c%c%c%s%c%s", rest, 0, topic_len, topic, 0, payload);
     return (size_t)len;
 }
 
-static void end_hostility(void)
+static void stop_hostile(void)
 {
     fake_broker_stop(&hostile);
 }
 
-// Paho 1.3.12 loses some bytes for each packet that is badly formed. test_mqtt watches for leaks of
-// ours in what it hands us.
+// Paho 1.3.12 leaks a few bytes for each malformed packet.
 const char *__lsan_default_suppressions(void); // NOLINT(bugprone-reserved-identifier,cert-*)
 
 const char *__lsan_default_suppressions(void) // NOLINT(bugprone-reserved-identifier,cert-*)
@@ -151,10 +151,10 @@ static const struct conformance fixture = {
     .thaw = thaw_broker,
     .deafen = deafen,
     .undeafen = undeafen,
-    .hostile_begin = become_hostile,
+    .hostile_begin = start_hostile,
     .hostile_send = send_hostile,
     .hostile_message = write_publish,
-    .hostile_end = end_hostility,
+    .hostile_end = stop_hostile,
     .window = 100,
     .burst_loss = LOSES_TOLD,
     .reader_keeps = 4096,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A few bytes of MQTT: what a broker answers that is older, stricter or ruder than mosquitto.
+// A minimal MQTT server, which responds like brokers that are older, stricter or less polite than
+// mosquitto.
 #include "fake_broker.h"
 
 #include <arpa/inet.h>
@@ -9,7 +10,7 @@
 #include <string.h>
 
 struct peer {
-    uv_tcp_t tcp; // first
+    uv_tcp_t tcp; // must be the first member, for casts
     struct fake_broker *broker;
     int version;
     size_t len;
@@ -31,7 +32,7 @@ static void drop(struct peer *peer)
     }
 }
 
-static void answer(struct peer *peer, const unsigned char *bytes, size_t len)
+static void respond(struct peer *peer, const unsigned char *bytes, size_t len)
 {
     uv_buf_t buffer = uv_buf_init((char *)bytes, (unsigned)len);
     if (len == 0 || uv_try_write((uv_stream_t *)&peer->tcp, &buffer, 1) != (int)len) {
@@ -46,7 +47,7 @@ static bool is_withheld(struct fake_broker *broker, const char *topic, size_t le
            (broker->lost > 0 && broker->lost-- > 0);
 }
 
-static bool is_of_group(const char *topic, size_t len)
+static bool is_group_topic(const char *topic, size_t len)
 {
     static const char presences[] = "actor/@/";
     return len < strlen(presences) || memcmp(topic, presences, strlen(presences)) != 0;
@@ -59,8 +60,10 @@ static bool passes_presence(const struct peer *peer, bool is_retained)
            (presences == FAKE_UNRETAINED5 && (peer->version != 5 || !is_retained));
 }
 
-// The same at QoS 0: without the identifier, which stands behind the topic.
-static void bring_back(struct peer *peer, unsigned char type, const unsigned char *body, size_t len)
+// Delivers a PUBLISH back to its sender at QoS 0, that is, without the packet identifier that
+// follows the topic.
+static void echo_publish(struct peer *peer, unsigned char type, const unsigned char *body,
+                         size_t len)
 {
     bool is_qos1 = (type & 2) != 0, is_retained = (type & 1) != 0;
     size_t topic_len = (size_t)(body[0] << 8 | body[1]), head = 2 + topic_len;
@@ -68,7 +71,7 @@ static void bring_back(struct peer *peer, unsigned char type, const unsigned cha
     const char *topic = (const char *)body + 2;
     unsigned char packet[sizeof peer->bytes] = {0x30};
     size_t at = 1;
-    bool to_group = is_of_group(topic, topic_len);
+    bool to_group = is_group_topic(topic, topic_len);
     peer->broker->published += to_group;
     if (to_group ? is_withheld(peer->broker, topic, topic_len)
                  : !passes_presence(peer, is_retained)) {
@@ -80,27 +83,29 @@ static void bring_back(struct peer *peer, unsigned char type, const unsigned cha
     packet[at++] = (unsigned char)(rest >= 0x80 ? rest >> 7 : rest);
     memcpy(packet + at, body, head);
     memcpy(packet + at + head, body + head + identifier, rest - head);
-    answer(peer, packet, at + rest);
+    respond(peer, packet, at + rest);
 }
 
-static size_t number_at(const unsigned char *at)
+static size_t read_uint16(const unsigned char *at)
 {
     return (size_t)(at[0] << 8 | at[1]);
 }
 
-// Returns the bytes of the will, or -1.
-static int will_of(const unsigned char *body)
+// Returns the size of the will's payload in a CONNECT packet, or -1 if there is no will.
+static int will_size(const unsigned char *body)
 {
     bool v5 = body[6] == 5;
-    const unsigned char *at = body + 10; // properties, client identifier, those of the will, topic
+    // The payload follows the properties, the client identifier, the will's properties and its
+    // topic.
+    const unsigned char *at = body + 10;
     if ((body[7] & 4) == 0) {
         return -1;
     }
     at += v5 ? 1 + at[0] : 0;
-    at += 2 + number_at(at);
+    at += 2 + read_uint16(at);
     at += v5 ? 1 + at[0] : 0;
-    at += 2 + number_at(at);
-    return (int)number_at(at);
+    at += 2 + read_uint16(at);
+    return (int)read_uint16(at);
 }
 
 static void on_connect(struct peer *peer, const unsigned char *body)
@@ -111,32 +116,32 @@ static void on_connect(struct peer *peer, const unsigned char *body)
     ck_assert_msg((body[7] & 2) != 0, "not a clean start");
     broker->keepalives[number] = body[8] << 8 | body[9];
     broker->will_retained = (body[7] & 0x20) != 0;
-    int will = broker->wills[number] = will_of(body);
+    int will = broker->wills[number] = will_size(body);
     if (peer->version == 5 && broker->is_mute5) {
         return;
     }
     if (will >= 0 && will <= broker->will_max) {
         bool v5 = peer->version == 5;
         size_t len = broker->closes_for_will ? 0 : v5 ? 5 : 4;
-        answer(peer, (unsigned char[]){0x20, v5 ? 3 : 2, 0, 0x82, 0}, len);
+        respond(peer, (unsigned char[]){0x20, v5 ? 3 : 2, 0, 0x82, 0}, len);
     } else if (peer->version == 5) {
-        answer(peer, broker->connack5, broker->connack5_len);
+        respond(peer, broker->connack5, broker->connack5_len);
     } else {
-        answer(peer, broker->connack4, broker->connack4_len);
+        respond(peer, broker->connack4, broker->connack4_len);
     }
 }
 
-static bool is_confirmed(const struct fake_broker *broker, const unsigned char *body)
+static bool is_acknowledged(const struct fake_broker *broker, const unsigned char *body)
 {
     const char *mute = broker->mute_topic;
-    return !broker->is_mute_pub && (mute == NULL || strlen(mute) != number_at(body) ||
+    return !broker->is_mute_pub && (mute == NULL || strlen(mute) != read_uint16(body) ||
                                     memcmp(mute, body + 2, strlen(mute)) != 0);
 }
 
 static void on_publish(struct peer *peer, unsigned char type, const unsigned char *body, size_t len)
 {
     struct fake_broker *broker = peer->broker;
-    const unsigned char *id = body + 2 + number_at(body);
+    const unsigned char *id = body + 2 + read_uint16(body);
     bool v5 = peer->version == 5, is_qos1 = (type & 2) != 0;
     size_t payload = (size_t)(body + len - id) - (is_qos1 ? 2 : 0) - v5;
     bool is_large = broker->payload_max > 0 && payload > (size_t)broker->payload_max;
@@ -144,15 +149,15 @@ static void on_publish(struct peer *peer, unsigned char type, const unsigned cha
     broker->retained += type & 1;
     broker->qos1 += is_qos1;
     if ((type & 1) != 0 && broker->ends_for_retained) {
-        answer(peer, (unsigned char[]){0xe0, 2, 0x9a, 0}, 4);
+        respond(peer, (unsigned char[]){0xe0, 2, 0x9a, 0}, 4);
         drop(peer);
         return;
     }
     if (!is_large) {
-        bring_back(peer, type, body, len);
+        echo_publish(peer, type, body, len);
     }
-    if (is_qos1 && is_confirmed(broker, body)) {
-        answer(peer, (unsigned char[]){0x40, v5 ? 3 : 2, id[0], id[1], code}, v5 ? 5 : 4);
+    if (is_qos1 && is_acknowledged(broker, body)) {
+        respond(peer, (unsigned char[]){0x40, v5 ? 3 : 2, id[0], id[1], code}, v5 ? 5 : 4);
     }
 }
 
@@ -174,19 +179,19 @@ static void on_packet(struct peer *peer, unsigned char type, const unsigned char
             break;
         }
         if (v5) {
-            answer(peer, (unsigned char[]){0x90, 4, body[0], body[1], 0, suback}, 6);
+            respond(peer, (unsigned char[]){0x90, 4, body[0], body[1], 0, suback}, 6);
         } else {
-            answer(peer, (unsigned char[]){0x90, 3, body[0], body[1], suback}, 5);
+            respond(peer, (unsigned char[]){0x90, 3, body[0], body[1], suback}, 5);
         }
         break;
     case 10: // UNSUBSCRIBE
         if (broker->is_mute_unsub) {
             break;
         }
-        answer(peer, (unsigned char[]){0xb0, v5 ? 4 : 2, body[0], body[1], 0, 0x11}, v5 ? 6 : 4);
+        respond(peer, (unsigned char[]){0xb0, v5 ? 4 : 2, body[0], body[1], 0, 0x11}, v5 ? 6 : 4);
         break;
     case 12: // PINGREQ
-        answer(peer, (unsigned char[]){0xd0, 0}, 2);
+        respond(peer, (unsigned char[]){0xd0, 0}, 2);
         break;
     case 14: // DISCONNECT
         broker->disconnected = true;
@@ -241,7 +246,7 @@ static void on_accept(uv_stream_t *server, int status)
 
 void fake_broker_start(struct fake_broker *broker, uv_loop_t *loop)
 {
-    signal(SIGPIPE, SIG_IGN); // it answers those that have gone, too
+    signal(SIGPIPE, SIG_IGN); // the broker may write to a client that has gone
     struct sockaddr_in address;
     int size = sizeof address;
     *broker = (struct fake_broker){.will_max = -1,
@@ -260,7 +265,7 @@ void fake_broker_start(struct fake_broker *broker, uv_loop_t *loop)
 
 void fake_broker_send(struct fake_broker *broker, const unsigned char *bytes, size_t len)
 {
-    answer((struct peer *)broker->last, bytes, len);
+    respond((struct peer *)broker->last, bytes, len);
 }
 
 void fake_broker_drop(struct fake_broker *broker)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// A broker that refuses, or keeps to itself, what it is told to, on the test's loop. It has one
-// client at a time, and brings back what that publishes to groups.
+// A fake MQTT broker on the test's loop, which refuses, ignores or withholds whatever a test sets
+// in its fields. It serves one client at a time, and delivers that client's packets on group topics
+// back to it.
 #ifndef TESTS_FAKE_BROKER_H
 #define TESTS_FAKE_BROKER_H
 
@@ -10,51 +11,51 @@
 
 enum { FAKE_CONNECTIONS_MAX = 16 };
 
-// The messages on topics of presence that come back.
+// Which messages on presence topics the broker delivers back.
 enum fake_presences {
     FAKE_NONE,
     FAKE_ALL,
-    FAKE_UNRETAINED5 // all by 3.1.1; by MQTT 5 only the messages that are not to be retained
+    FAKE_UNRETAINED5 // all over MQTT 3.1.1; over MQTT 5, only those without the retain flag
 };
 
 struct fake_broker {
     uv_tcp_t server;
     int port;
-    // The answers to CONNECT, by version: bytes and their number (0: closes instead).
+    // The responses to CONNECT over MQTT 5 and 3.1.1. A length of 0 closes the connection instead.
     unsigned char connack5[16], connack4[16];
     size_t connack5_len, connack4_len;
-    bool is_mute5;          // instead of that it never answers to MQTT 5
-    int will_max;           // bytes of a will that it refuses at most (Protocol Error); -1: none
-    bool closes_for_will;   // instead
-    int suback, puback;     // reason codes of the other answers
-    bool is_mute_unsub;     // no answer to UNSUBSCRIBE
-    bool is_mute_sub;       // or to SUBSCRIBE
-    bool is_mute_pub;       // or to PUBLISH
-    const char *mute_topic; // or to that on a topic; NULL: none
-    int payload_max;        // larger ones are refused (Packet too large); 0: all are taken
-    bool ends_for_retained; // it disconnects who publishes to be retained, and has not said so
-    const char *withheld;   // a topic that brings nothing back, though it is subscribed; NULL: none
-    int lost;               // so many of the next packets to groups do not come back either
+    bool is_mute5;          // sends no response to a CONNECT over MQTT 5
+    int will_max;           // refuses a will of up to this size (Protocol Error); -1: none
+    bool closes_for_will;   // refuses such a will by closing the connection
+    int suback, puback;     // the reason codes of SUBACK and PUBACK
+    bool is_mute_unsub;     // sends no response to UNSUBSCRIBE
+    bool is_mute_sub;       // sends no response to SUBSCRIBE
+    bool is_mute_pub;       // sends no PUBACK
+    const char *mute_topic; // sends no PUBACK for this topic; NULL: none
+    int payload_max;        // refuses a larger payload (Packet too large); 0: no limit
+    bool ends_for_retained; // disconnects for a retained message, without warning in CONNACK
+    const char *withheld;   // a group topic whose packets are not delivered back; NULL: none
+    int lost;               // this many of the next group packets are not delivered back
     enum fake_presences presences;
     // A record of what clients have done.
     int connections;
     int versions[FAKE_CONNECTIONS_MAX];
     int keepalives[FAKE_CONNECTIONS_MAX];
-    int wills[FAKE_CONNECTIONS_MAX]; // their bytes; -1: none
-    bool will_retained;              // of the last one
-    bool disconnected;               // in order
-    int published;                   // to groups
-    int retained, qos1;              // publishes of that kind
-    int requests;                    // to subscribe, and to unsubscribe
-    size_t largest;                  // packet
-    uv_tcp_t *last;                  // the connection
+    int wills[FAKE_CONNECTIONS_MAX]; // the size of each connection's will; -1: none
+    bool will_retained;              // the retain flag of the last connection's will
+    bool disconnected;               // a client has sent DISCONNECT
+    int published;                   // publishes to group topics
+    int retained, qos1;              // publishes with the retain flag, and with QoS 1
+    int requests;                    // SUBSCRIBE and UNSUBSCRIBE packets
+    size_t largest;                  // the size of the largest packet
+    uv_tcp_t *last;                  // the current connection; NULL: none
 };
 
-// Listens, and accepts everything.
+// Listens on a free loopback port. The broker accepts everything until the test sets its fields.
 void fake_broker_start(struct fake_broker *broker, uv_loop_t *loop);
-// Sends this on the connection that there is.
+// Sends raw bytes on the current connection.
 void fake_broker_send(struct fake_broker *broker, const unsigned char *bytes, size_t len);
-// Closes it.
+// Closes the current connection.
 void fake_broker_drop(struct fake_broker *broker);
 void fake_broker_stop(struct fake_broker *broker);
 

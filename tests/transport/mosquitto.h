@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A mosquitto of the test's own, on a free loopback port, which ends with the test.
+// A mosquitto process for one test. It listens on a free loopback port, and ends with the test.
 #ifndef TESTS_MOSQUITTO_H
 #define TESTS_MOSQUITTO_H
 
@@ -11,14 +11,14 @@ struct mosquitto {
     pid_t pid; // 0: not running
 };
 
-// Makes the directory and the port, and does not run yet.
+// Creates the directory and reserves the port, but does not start the broker.
 void mosquitto_init(struct mosquitto *broker);
-// Writes a file into its directory; returns the path, static.
+// Writes a file into the broker's directory. Returns its path in a static buffer.
 const char *mosquitto_file(const struct mosquitto *broker, const char *name, const char *content);
-// Runs it with these lines of configuration, besides the listener; returns when it listens.
+// Starts the broker with `lines` added to its configuration, and returns when it listens.
 void mosquitto_run(struct mosquitto *broker, const char *lines);
 void mosquitto_signal(const struct mosquitto *broker, int signal);
-// Ends it with SIGKILL.
+// Ends the broker with SIGKILL.
 void mosquitto_kill(struct mosquitto *broker);
 void mosquitto_remove(struct mosquitto *broker);
 
