@@ -55,5 +55,13 @@ def block(name: str) -> str:
     return text
 
 
+def cron_job(name: str) -> tuple[str, list[str], str]:
+    """The only job of a crontab block: the PATH that Debian's cron gives it, its five times, and its command."""
+    *settings, job = block(name).splitlines()
+    variables = dict(setting.split("=", 1) for setting in settings)
+    *times, command = job.split(maxsplit=5)
+    return variables.get("PATH", "/usr/bin:/bin"), times, command
+
+
 if __name__ == "__main__":
     print("".join(blocks(sys.argv[1])), end="")

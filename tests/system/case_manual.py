@@ -12,7 +12,7 @@ from ctl import ACTORCTL, require_ctl
 from processes import ACTORD, ROOT
 from world import World
 
-FETCH = re.compile(r"""manual\.blocks?\("([\w-]+)"\)|manual\.py"? ([\w-]+)""")
+FETCH = re.compile(r"""manual\.(?:blocks?|cron_job)\("([\w-]+)"\)|manual\.py"? ([\w-]+)""")
 INDENTED_BLOCK = re.compile(r"^\n(?: {4}|\t).*", re.MULTILINE)
 OPTION = re.compile(r"(?<![\w-])--[a-z][a-z-]*")
 
@@ -49,6 +49,17 @@ def manual_blocks_are_run(world: World) -> None:
         for found in INDENTED_BLOCK.findall(text)
     ]
     check(not errors, "\n".join(errors))
+
+
+@case(seconds=1)
+def manual_cron_finds_the_programs(world: World) -> None:
+    """Each crontab has a PATH with the directories of the packages and of `make install`."""
+    del world
+    crontabs = [block for block in manual.all_blocks() if block.language == "crontab"]
+    check(crontabs, "the manual has no crontab")
+    for block in crontabs:
+        path, _, _ = manual.cron_job(block.marks[0].removeprefix("test="))
+        check({"/usr/local/bin", "/usr/bin"} <= set(path.split(":")), f"{block.page}:{block.line}: PATH is {path}")
 
 
 @case(seconds=1)

@@ -150,7 +150,7 @@ def manual_mutes_from_cron_and_acknowledges(world: World) -> None:
         return api.ask(agent.socket, "/v1/groups/field/names")[1]["counts"]["missing"]
 
     change("lights", "online")
-    minute, hour, *_, command = manual.block("alert-cron").split(maxsplit=5)
+    _, (minute, hour, *_), command = manual.cron_job("alert-cron")
     done = ctl(agent, *command.partition(">")[0].split()[1:])
     check(done.returncode == 0 and not done.stderr, done)
     (mute,) = ask(agent, "mute")["mutes"]

@@ -114,13 +114,15 @@ def manual_run_and_cron(world: World) -> None:
     hosts = [Host(world, name) for name in "ab"]
     for host in hosts:
         host.config.write_text(f'transport = "{world.url}"\nprofile = minimal\n{manual.block("election-groups")}')
+        host.install("actorctl", f'exec {ACTORCTL} "$@"')
         host.install("backup", "echo saved")
         stop = f"echo stop {host.name} >>{log}; exit"
         host.install("gateway", f"trap '{stop}' TERM; echo start {host.name} >>{log}; sleep 60 & wait")
         host.start_agent()
     leader = await_leader(world, hosts, "backup")
+    path, _, command = manual.cron_job("service-cron")
     for host in hosts:
-        done = host.attempt(manual.block("service-cron").split(maxsplit=5)[5])
+        done = host.attempt(f"PATH={path}; {command}")
         check((done.returncode, done.stdout + done.stderr) == ((0, "saved\n") if host is leader else (75, "")), done)
 
     old = await_leader(world, hosts, "gateway")
