@@ -64,12 +64,12 @@ class Pair:
 
 
 def set_up(pair: Pair) -> None:
-    """doc/failover/services.md, typed literally: one file and one command"""
+    """doc/failover/services.md, typed literally: one file, and a start of the agent"""
     for guest in pair.guests:
         guest.host.ip(f"address add 2001:db8::{guest.host.number}/64 dev eth0")
         guest.run(f"dpkg -i {pair.package}")
         guest.write(CONFIG, manual.block("service-block"))
-    pair.everywhere("actord --check; systemctl enable --now actord")
+    pair.everywhere("actord --check; systemctl enable actord; systemctl restart actord")
     leader, _ = pair.roles()
     leader.run("ip -o address | grep -F ' 2001:db8::9/'")
 
