@@ -21,9 +21,10 @@ class Leadership:
             while lead.sleep(60):                     await serve(lead.epoch)
                 send_report(lead.epoch)
 
-    The end of the role cancels an `async with` block; a `with` block has to watch for it. After a hand-over or
-    disable(), the successor waits until the block has ended. Leaving the block does not give up the role.
-    A lost connection ends the term too, so a program that is to lead again repeats the block in a loop.
+    The end of the role cancels an `async with` block; a `with` block has to watch for it. After a hand-over,
+    preemption or disable(), the successor waits until the block has ended. Leaving the block does not give up the role.
+    A lost connection ends the term too, unless `hold` outlasts the outage. A program that is to lead again therefore
+    repeats the block in a loop.
 
     The node hands the role over while it has no worker, until the next leadership(). That is when the last thread or
     task to use a block has died, has ended after its term, or has not checked the role for 20 s after an exception.
