@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Serf before the suite for all transports: each end has a real agent of its own.
+// Runs the conformance suite on the Serf transport. Each endpoint has its own real Serf agent.
 #include "conformance.h"
 #include "fake_agent.h"
 #include "process.h"
@@ -50,11 +50,11 @@ static void thaw_agent(int end)
     serf_agents_signal(&agents, end, SIGCONT);
 }
 
-// --- An agent that means harm ------------------------------------------------------------------
+// --- An agent that sends malformed events ------------------------------------------------------
 
 static struct fake_agent hostile;
 
-static void become_hostile(struct host *host)
+static void start_hostile(struct host *host)
 {
     fake_agent_start(&hostile, &host->loop);
     host->config.address = "127.0.0.1";
@@ -74,7 +74,7 @@ static size_t write_event(const char *group, const char *payload, void *out, siz
     return fake_agent_write_event(&hostile, name, ++time, payload, out, size);
 }
 
-static void end_hostility(void)
+static void stop_hostile(void)
 {
     fake_agent_stop(&hostile);
 }
@@ -90,14 +90,15 @@ static const struct conformance fixture = {
     .freeze = freeze_agent,
     .thaw = thaw_agent,
     .own_servers = true,
-    .hostile_begin = become_hostile,
+    .hostile_begin = start_hostile,
     .hostile_send = send_hostile,
     .hostile_message = write_event,
-    .hostile_end = end_hostility,
+    .hostile_end = stop_hostile,
     .reorders = true,
     .merges_equal = true,
     .misses = 2, // among five agents, one event in 500 misses an agent
-    .window = 4, // gossip carries 32 of these a second to all without loss, whoever sends them
+    // Gossip delivers 32 such messages a second to all agents without loss, whoever sends them.
+    .window = 4,
     .burst_count = 250,
     .burst_loss = LOSES_UNTOLD,
     .reader_keeps = 200,
@@ -108,7 +109,7 @@ static const struct conformance fixture = {
     .down_ms = 2000,
     .frozen_ms = 2500,
     .return_ms = 2500,
-    .told_ms = 8000, // an agent tells of a change a second later
+    .told_ms = 8000, // an agent reports a change after a second
     .gone_ms = 15000,
 };
 

@@ -10,10 +10,10 @@
 #include <string.h>
 
 struct peer {
-    uv_tcp_t tcp; // first
+    uv_tcp_t tcp; // must be the first member, for casts
     struct fake_agent *agent;
     msgpack_unpacker unpacker;
-    char command[32]; // whose second map is to come
+    char command[32]; // the command whose body is still to come
     uint64_t seq;
 };
 
@@ -33,7 +33,7 @@ static void drop(struct peer *peer)
             peer->agent->last = NULL;
         } else if (peer->agent->presence == &peer->tcp) {
             peer->agent->presence = NULL;
-            peer->agent->watch = 0;
+            peer->agent->member_stream = 0;
         }
         uv_close((uv_handle_t *)&peer->tcp, on_peer_closed);
     }
@@ -45,7 +45,7 @@ static void on_written(uv_write_t *write, int status)
     free(write);
 }
 
-static void say(struct peer *peer, const void *bytes, size_t len)
+static void send_bytes(struct peer *peer, const void *bytes, size_t len)
 {
     uv_write_t *write = malloc(sizeof *write + len);
     ck_assert_ptr_nonnull(write);
@@ -59,7 +59,7 @@ static void say(struct peer *peer, const void *bytes, size_t len)
     }
 }
 
-// --- Answers -----------------------------------------------------------------------------------
+// --- Responses ---------------------------------------------------------------------------------
 
 static void pack_text(msgpack_packer *packer, const char *text)
 {
@@ -117,7 +117,7 @@ static void pack_stats(msgpack_packer *packer)
     pack_text(packer, FAKE_AGENT_NAME);
 }
 
-static void answer(struct peer *peer, const char *error)
+static void reply(struct peer *peer, const char *error)
 {
     const struct fake_agent *agent = peer->agent;
     msgpack_sbuffer out;
@@ -130,7 +130,7 @@ static void answer(struct peer *peer, const char *error)
     } else if (is(peer->command, "stats")) {
         pack_stats(&packer);
     }
-    say(peer, out.data, out.size);
+    send_bytes(peer, out.data, out.size);
     msgpack_sbuffer_destroy(&out);
 }
 
@@ -150,13 +150,13 @@ static const msgpack_object *find(const msgpack_object *map, const char *key)
 static void take_stream(struct peer *peer, const msgpack_object_str *type)
 {
     struct fake_agent *agent = peer->agent;
-    size_t used = strlen(agent->types);
+    size_t used = strlen(agent->stream_types);
     if (type->size > 7 && memcmp(type->ptr, "member-", 7) == 0) {
         agent->presence = &peer->tcp;
-        agent->watch = peer->seq;
+        agent->member_stream = peer->seq;
     } else {
-        snprintf(agent->types + used, sizeof agent->types - used, "%.*s\n", (int)type->size,
-                 type->ptr);
+        snprintf(agent->stream_types + used, sizeof agent->stream_types - used, "%.*s\n",
+                 (int)type->size, type->ptr);
         agent->stream = peer->seq;
     }
 }
@@ -170,30 +170,31 @@ static const char *take_tags(struct fake_agent *agent, const msgpack_object *bod
         if (agent->tag_max > 0 && (int)text->size > agent->tag_max) {
             return "Encoded length of tags exceeds limit of 512 bytes";
         }
-        size_t used = strlen(agent->set);
-        snprintf(agent->set + used, sizeof agent->set - used, "%.*s %.*s\n", (int)key->size,
-                 key->ptr, (int)text->size, text->ptr);
+        size_t used = strlen(agent->tag_changes);
+        snprintf(agent->tag_changes + used, sizeof agent->tag_changes - used, "%.*s %.*s\n",
+                 (int)key->size, key->ptr, (int)text->size, text->ptr);
     }
     if (deleted != NULL) {
         const msgpack_object_str *key = &deleted->via.array.ptr[0].via.str;
-        size_t used = strlen(agent->set);
-        snprintf(agent->set + used, sizeof agent->set - used, "-%.*s\n", (int)key->size, key->ptr);
+        size_t used = strlen(agent->tag_changes);
+        snprintf(agent->tag_changes + used, sizeof agent->tag_changes - used, "-%.*s\n",
+                 (int)key->size, key->ptr);
     }
     return "";
 }
 
-static void take_question(struct peer *peer, const msgpack_object *body)
+static void take_request(struct peer *peer, const msgpack_object *body)
 {
     struct fake_agent *agent = peer->agent;
     const char *error = "";
-    agent->questions += agent->last == &peer->tcp;
+    agent->requests += agent->last == &peer->tcp;
     if (is(peer->command, agent->refused)) {
-        error = agent->words;
+        error = agent->error_text;
     } else if (is(peer->command, "stream")) {
         take_stream(peer, &find(body, "Type")->via.str);
     } else if (is(peer->command, "members-filtered")) {
         agent->lists++;
-        agent->asked = peer->seq;
+        agent->list_seq = peer->seq;
     } else if (is(peer->command, "tags")) {
         error = take_tags(agent, body);
     } else if (is(peer->command, "stop")) {
@@ -205,15 +206,15 @@ static void take_question(struct peer *peer, const msgpack_object *body)
         agent->events++;
     }
     if (!is(peer->command, agent->ignored)) {
-        answer(peer, error);
+        reply(peer, error);
     }
 }
 
-// Every question but `stats` has a second map.
+// A request is a map with its header, and then a map with its body. Only `stats` has no body.
 static void take_item(struct peer *peer, const msgpack_object *item)
 {
     if (peer->command[0] != '\0') {
-        take_question(peer, item);
+        take_request(peer, item);
         peer->command[0] = '\0';
         return;
     }
@@ -221,7 +222,7 @@ static void take_item(struct peer *peer, const msgpack_object *item)
     snprintf(peer->command, sizeof peer->command, "%.*s", (int)command->size, command->ptr);
     peer->seq = find(item, "Seq")->via.u64;
     if (is(peer->command, "stats")) {
-        answer(peer, "");
+        reply(peer, "");
         peer->command[0] = '\0';
     }
 }
@@ -235,8 +236,8 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
         drop(peer);
         return;
     }
-    if (peer->agent->nonsense != NULL) {
-        say(peer, peer->agent->nonsense, strlen(peer->agent->nonsense));
+    if (peer->agent->raw_response != NULL) {
+        send_bytes(peer, peer->agent->raw_response, strlen(peer->agent->raw_response));
         drop(peer);
         return;
     }
@@ -272,11 +273,11 @@ static void on_accept(uv_stream_t *server, int status)
     }
 }
 
-// --- What tests ask of it ------------------------------------------------------------------------
+// --- Functions for tests -------------------------------------------------------------------------
 
 void fake_agent_start(struct fake_agent *agent, uv_loop_t *loop)
 {
-    signal(SIGPIPE, SIG_IGN); // it answers those that have gone, too
+    signal(SIGPIPE, SIG_IGN); // the agent may write to a client that has gone
     struct sockaddr_in address;
     int size = sizeof address;
     *agent = (struct fake_agent){0};
@@ -319,7 +320,7 @@ size_t fake_agent_write_event(const struct fake_agent *agent, const char *name, 
 void fake_agent_send(struct fake_agent *agent, const void *bytes, size_t len)
 {
     if (agent->last != NULL) {
-        say((struct peer *)agent->last, bytes, len);
+        send_bytes((struct peer *)agent->last, bytes, len);
     }
 }
 
@@ -334,17 +335,17 @@ void fake_agent_send_event(struct fake_agent *agent, const char *name, uint64_t 
 void fake_agent_send_presence(struct fake_agent *agent, const void *bytes, size_t len)
 {
     if (agent->presence != NULL) {
-        say((struct peer *)agent->presence, bytes, len);
+        send_bytes((struct peer *)agent->presence, bytes, len);
     }
 }
 
-void fake_agent_tell(struct fake_agent *agent, const struct fake_tag *tag)
+void fake_agent_send_member_event(struct fake_agent *agent, const struct fake_tag *tag)
 {
     msgpack_sbuffer event;
     msgpack_packer packer;
     msgpack_sbuffer_init(&event);
     msgpack_packer_init(&packer, &event, msgpack_sbuffer_write);
-    pack_header(&packer, agent->watch, "");
+    pack_header(&packer, agent->member_stream, "");
     msgpack_pack_map(&packer, 2);
     pack_text(&packer, "Event");
     pack_text(&packer, "member-update");
@@ -357,16 +358,16 @@ void fake_agent_tell(struct fake_agent *agent, const struct fake_tag *tag)
     msgpack_sbuffer_destroy(&event);
 }
 
-void fake_agent_answer(struct fake_agent *agent, const void *bytes, size_t len)
+void fake_agent_send_list(struct fake_agent *agent, const void *bytes, size_t len)
 {
-    msgpack_sbuffer answer;
+    msgpack_sbuffer reply;
     msgpack_packer packer;
-    msgpack_sbuffer_init(&answer);
-    msgpack_packer_init(&packer, &answer, msgpack_sbuffer_write);
-    pack_header(&packer, agent->asked, "");
-    fake_agent_send_presence(agent, answer.data, answer.size);
+    msgpack_sbuffer_init(&reply);
+    msgpack_packer_init(&packer, &reply, msgpack_sbuffer_write);
+    pack_header(&packer, agent->list_seq, "");
+    fake_agent_send_presence(agent, reply.data, reply.size);
     fake_agent_send_presence(agent, bytes, len);
-    msgpack_sbuffer_destroy(&answer);
+    msgpack_sbuffer_destroy(&reply);
 }
 
 void fake_agent_drop(struct fake_agent *agent)

@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { PATH_BYTES = 128, WORDS_BYTES = 2000, TRIES = 1000, PAUSE_MS = 10 };
+enum { PATH_BYTES = 128, TAIL_BYTES = 2000, TRIES = 1000, PAUSE_MS = 10 };
 
 static const char *path_of(const struct serf_agents *agents, int number, const char *what)
 {
@@ -21,9 +21,9 @@ static const char *path_of(const struct serf_agents *agents, int number, const c
     return path;
 }
 
-// --- Their files and ports ---------------------------------------------------------------------
+// --- Files and ports ---------------------------------------------------------------------------
 
-// Gossip is UDP and TCP.
+// Gossip uses the port for both UDP and TCP.
 static int free_gossip_port(void)
 {
     int port;
@@ -43,7 +43,8 @@ void serf_agents_init(struct serf_agents *agents, const char *profile)
     }
 }
 
-// Those that run: who tries again later, while events are under way, takes these for old ones.
+// Lists only the running agents as those to join. An agent that retries a join later, while events
+// are in flight, would discard those events as old.
 static void write_others(const struct serf_agents *agents, int number, FILE *file)
 {
     const char *comma = "";
@@ -80,17 +81,17 @@ static const char *write_configuration(const struct serf_agents *agents, int num
     return path;
 }
 
-// --- Running them ------------------------------------------------------------------------------
+// --- Running the agents ------------------------------------------------------------------------
 
-// Its own commands, by which it is asked.
-static bool ask(const struct serf_agents *agents, int number, const char *const question[4],
-                const char *output)
+// Runs a `serf` command, such as `members`, against the agent. Returns whether it has succeeded.
+static bool run_command(const struct serf_agents *agents, int number, const char *const command[4],
+                        const char *output)
 {
     static const char key[] = "-rpc-auth=" SERF_KEY;
     char address[64];
     snprintf(address, sizeof address, "-rpc-addr=127.0.0.1:%d", agents->all[number].rpc_port);
     return try_program(
-        (const char *const[]){"serf", question[0], address, key, question[1], question[2], NULL},
+        (const char *const[]){"serf", command[0], address, key, command[1], command[2], NULL},
         output);
 }
 
@@ -106,12 +107,12 @@ static int count_lines(const char *path)
     return count;
 }
 
-// How many it knows to be alive, itself included.
+// Returns how many agents this agent lists as alive, including itself.
 static int count_known(const struct serf_agents *agents, int number)
 {
     const char *path = path_of(agents, number, "known");
     unlink(path);
-    return ask(agents, number, (const char *const[4]){"members", "-status=alive"}, path)
+    return run_command(agents, number, (const char *const[4]){"members", "-status=alive"}, path)
                ? count_lines(path)
                : 0;
 }
@@ -130,20 +131,20 @@ static bool are_together(const struct serf_agents *agents)
     return true;
 }
 
-// The end of what an agent has said.
-static const char *last_words(const struct serf_agents *agents, int number)
+// Returns the end of the agent's log.
+static const char *log_tail(const struct serf_agents *agents, int number)
 {
-    static char words[WORDS_BYTES];
+    static char tail[TAIL_BYTES];
     FILE *file = fopen(path_of(agents, number, "log"), "r");
     if (file == NULL) {
         return "nothing";
     }
-    if (fseek(file, -(WORDS_BYTES - 1), SEEK_END) != 0) {
-        rewind(file); // it is shorter
+    if (fseek(file, -(TAIL_BYTES - 1), SEEK_END) != 0) {
+        rewind(file); // the log is shorter than the buffer
     }
-    words[fread(words, 1, sizeof words - 1, file)] = '\0';
+    tail[fread(tail, 1, sizeof tail - 1, file)] = '\0';
     fclose(file);
-    return words;
+    return tail;
 }
 
 void serf_agents_run(struct serf_agents *agents, int number, const char *more)
@@ -156,9 +157,9 @@ void serf_agents_run(struct serf_agents *agents, int number, const char *more)
     agent->pid = spawn(arguments, path_of(agents, number, "log"));
     while (!is_listening(agent->rpc_port) || (!agents->apart && !are_together(agents))) {
         ck_assert_msg(waitpid(agent->pid, NULL, WNOHANG) == 0, "the agent has ended: %s",
-                      last_words(agents, number));
+                      log_tail(agents, number));
         ck_assert_msg(++tries < TRIES, "the agents do not find each other: %s",
-                      last_words(agents, number));
+                      log_tail(agents, number));
         poll(NULL, 0, PAUSE_MS);
     }
 }
@@ -167,7 +168,7 @@ void serf_agents_signal(const struct serf_agents *agents, int number, int signal
 {
     pid_t pid = agents->all[number].pid;
     ck_assert_int_eq(kill(pid, signal), 0);
-    if (signal == SIGSTOP) { // an agent has many threads
+    if (signal == SIGSTOP) { // wait until all of the agent's threads have stopped
         ck_assert_int_eq(waitpid(pid, NULL, WUNTRACED), pid);
     }
 }
@@ -186,7 +187,7 @@ void serf_agents_join(const struct serf_agents *agents, int number, int other)
 {
     char address[64];
     snprintf(address, sizeof address, "127.0.0.1:%d", agents->all[other].gossip_port);
-    ck_assert(ask(agents, number, (const char *const[4]){"join", address}, NULL));
+    ck_assert(run_command(agents, number, (const char *const[4]){"join", address}, NULL));
 }
 
 void serf_agents_remove(struct serf_agents *agents)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Serf agents of the test's own, on free loopback ports, encrypted among themselves and each with a
-// key for its RPC port; they end with the test.
+// Real Serf agents for one test, which end with that test. They listen on free loopback ports,
+// encrypt their gossip, and require SERF_KEY on their RPC ports.
 #ifndef TESTS_SERF_AGENTS_H
 #define TESTS_SERF_AGENTS_H
 
@@ -13,25 +13,27 @@ enum { SERF_AGENTS_MAX = 5 };
 
 struct serf_agents {
     char directory[64];
-    // A profile of gossip, one of Serf's own. "local" is the quickest, but tells each agent only
-    // twice: even among three agents an event gets lost now and then.
+    // One of Serf's timing profiles. "local" is the quickest, but each agent passes an event on
+    // only twice, so an event is sometimes lost even among three agents.
     const char *profile;
-    bool apart; // they do not join each other by themselves
+    bool apart; // the agents do not join each other by themselves
     struct serf_agent {
         int gossip_port, rpc_port;
         pid_t pid; // 0: not running
     } all[SERF_AGENTS_MAX];
 };
 
-// Makes the directory and the ports; nothing runs yet.
+// Creates the directory and reserves the ports, but starts no agent.
 void serf_agents_init(struct serf_agents *agents, const char *profile);
-// Runs one, with more of a configuration (JSON pairs, each behind a comma; ""). Returns when it
-// listens, and, unless they are apart, all that run know of each other.
+// Starts an agent. `more` has further JSON pairs for its configuration, each preceded by a comma,
+// and may be empty. Returns when the agent listens and, unless `apart` is set, all running agents
+// know each other.
 void serf_agents_run(struct serf_agents *agents, int number, const char *more);
 void serf_agents_signal(const struct serf_agents *agents, int number, int signal);
-// Ends it with SIGKILL.
+// Ends the agent with SIGKILL.
 void serf_agents_kill(struct serf_agents *agents, int number);
-// Has one join another, as after a split: the other one gets to know all that this one has heard.
+// Makes agent `number` join agent `other`, as when a partition heals. `other` then receives the
+// past events of `number`.
 void serf_agents_join(const struct serf_agents *agents, int number, int other);
 void serf_agents_remove(struct serf_agents *agents);
 

@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: MIT
-// Tests what only the Serf transport has (conform_serf.c has the rest), against real agents; and
-// against an agent of a few bytes, where real ones cannot be made to misbehave.
+// Tests the behaviour that is specific to the Serf transport. conform_serf.c tests what all
+// transports have in common.
+//
+// In this file, an agent is a Serf agent. The transport talks to it by RPC, sends each packet as a
+// user event, and receives a group's events on a stream. The agent also delivers a node's own
+// events back to it; that copy is the echo.
+//
+// Each node is a `struct host` (host.h), which drives one transport and records its callbacks. The
+// fixture reserves ports for real agents, which a test starts. Where a real agent cannot be made to
+// misbehave, a test uses the fake agent of fake_agent.h, which echoes nothing by itself.
 #include "asyncactor/actor.h"
 #include "fake_agent.h"
 #include "harness/test.h"
@@ -17,7 +25,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-// For tests in which an agent falls silent. A real agent on a busy machine may stall for as long.
+// The keepalive for tests in which an agent falls silent. Other tests with real agents avoid it,
+// because a real agent on a busy machine may stall for that long.
 #define SHORT_KEEPALIVE_NS INT64_C(1000000000)
 
 static struct serf_agents agents;
@@ -41,7 +50,7 @@ static void prepare_host(struct host *host, const char *name, int port)
     host->config.port = port;
 }
 
-// At a real agent, in the group "g", not up yet.
+// Opens a host on a real agent and joins the group "g", without waiting for the link.
 static void open_host(struct host *host, int agent, const char *key)
 {
     prepare_host(host, "a", agents.all[agent].rpc_port);
@@ -56,7 +65,7 @@ static void start_host(struct host *host, int agent)
     RUN_UNTIL(host->is_up, SOON_MS);
 }
 
-// A host that is yet to be opened, and its agent on the same loop.
+// Prepares a host without opening it, and starts a fake agent on the host's loop.
 static void prepare_fake(struct host *host, struct fake_agent *fake)
 {
     prepare_host(host, "a", 0);
@@ -81,7 +90,7 @@ static void stop_fake(struct host *host, struct fake_agent *fake)
     host_stop(host);
 }
 
-// Waits until the agent has answered what this host asked so far.
+// Waits until the agent has responded to all of the host's requests so far.
 static void settle(struct host *host)
 {
     int64_t asked_ns = now_ns();
@@ -89,7 +98,7 @@ static void settle(struct host *host)
     RUN_UNTIL(host->proved_ns >= asked_ns, SOON_MS);
 }
 
-// --- Name lookups, which a test can hold up ------------------------------------------------------
+// --- Name lookups, which a test blocks by locking `lookup_gate` ----------------------------------
 
 static pthread_mutex_t lookup_gate = PTHREAD_MUTEX_INITIALIZER;
 
@@ -104,7 +113,7 @@ static struct addrinfo *make_address(const struct sockaddr *address, size_t size
     return made;
 }
 
-// "localhost" is of IPv6 first, where nobody listens.
+// "localhost" resolves first to an IPv6 address, at which nobody listens, and then to 127.0.0.1.
 // NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
 int getaddrinfo(const char *restrict host, const char *restrict service,
                 const struct addrinfo *restrict hints, struct addrinfo **restrict found)
@@ -140,12 +149,12 @@ void freeaddrinfo(struct addrinfo *found)
 FIXTURE(.set_up = setup, .tear_down = teardown, .timeout_s = 60);
 CASE("keys");
 
-TEST(says_that_a_key_is_wanted)
+TEST(missing_key_is_reported)
 {
     struct host a;
     serf_agents_run(&agents, 0, "");
     prepare_host(&a, "a", agents.all[0].rpc_port);
-    host_open(&a); // also without a group
+    host_open(&a); // no group is joined
     RUN_UNTIL(a.downs == 1, SOON_MS);
     ck_assert_str_eq(
         a.reasons,
@@ -153,7 +162,7 @@ TEST(says_that_a_key_is_wanted)
     host_stop(&a);
 }
 
-TEST(says_that_the_key_is_wrong)
+TEST(wrong_key_is_reported)
 {
     struct host a, b;
     serf_agents_run(&agents, 0, "");
@@ -169,10 +178,11 @@ TEST(says_that_the_key_is_wrong)
     host_stop(&b);
 }
 
-TEST(needs_no_key_where_there_is_none)
+TEST(agent_without_a_key_accepts_only_a_node_without_one)
 {
     struct host a, b;
-    agents.apart = true; // nobody asks whom it knows, with a key
+    // Otherwise the fixture would request the member list with a key, which this agent refuses.
+    agents.apart = true;
     serf_agents_run(&agents, 0, ", \"rpc_auth\": \"\"");
     open_host(&a, 0, NULL);
     RUN_UNTIL(a.is_up, SOON_MS);
@@ -182,15 +192,15 @@ TEST(needs_no_key_where_there_is_none)
     host_stop(&b);
 }
 
-// An agent that has asked for a key reads on in the wrong place, so its later answers are of no
-// use. Nothing changes until somebody changes a setting.
-TEST(leaves_at_once_when_a_key_is_wanted)
+// An agent that has demanded a key misparses all further input, so its later responses are useless.
+// The transport waits long before it retries, because only a changed setting can help.
+TEST(transport_disconnects_when_serf_requires_a_key)
 {
     struct host a;
     struct fake_agent fake;
     prepare_fake(&a, &fake);
     fake.refused = "stop";
-    fake.words = "Authentication required";
+    fake.error_text = "Authentication required";
     host_open(&a);
     host_join(&a, "g");
     RUN_UNTIL(a.downs == 1, SOON_MS);
@@ -202,28 +212,30 @@ TEST(leaves_at_once_when_a_key_is_wanted)
     stop_fake(&a, &fake);
 }
 
-// --- Others that are no agent for this -----------------------------------------------------------
+// --- Servers that refuse, stay silent, or are no Serf agents -------------------------------------
 
 CASE("no agents");
 
-static void expect_refusal(const char *refused, const char *words, const char *reason)
+// The agent refuses the command `refused` with `error_text`. The link must go down with `reason`,
+// and come up once the agent accepts the command.
+static void expect_refusal(const char *refused, const char *error_text, const char *reason)
 {
     struct host a;
     struct fake_agent fake;
     prepare_fake(&a, &fake);
     fake.refused = refused;
-    fake.words = words;
+    fake.error_text = error_text;
     host_open(&a);
     host_join(&a, "g");
     RUN_UNTIL(a.downs == 1, SOON_MS);
     ck_assert_str_eq(a.reasons, reason);
     ck_assert_int_eq(a.ups, 0);
     fake.refused = NULL;
-    RUN_UNTIL(a.is_up, SOON_MS); // patiently
+    RUN_UNTIL(a.is_up, SOON_MS); // the transport keeps trying
     stop_fake(&a, &fake);
 }
 
-TEST(says_that_the_agent_is_too_old)
+TEST(incompatible_rpc_version_is_reported)
 {
     expect_refusal(
         "handshake", "Unsupported IPC version",
@@ -231,8 +243,8 @@ TEST(says_that_the_agent_is_too_old)
         "version\"): the agent's version is incompatible\n");
 }
 
-// The agent's words are not trusted.
-TEST(says_that_a_stream_is_refused)
+// The agent's error text is not trusted, so its unprintable bytes are replaced.
+TEST(refused_request_is_reported_with_a_sanitized_error)
 {
     expect_refusal(
         "stream", "no\nsuch \x1b[31mthing\xff",
@@ -241,13 +253,13 @@ TEST(says_that_a_stream_is_refused)
                    "the Serf agent refuses a standard RPC request (\"never heard of it\")\n");
 }
 
-static void expect_nonsense(const char *nonsense, const char *end_of_reason)
+static void expect_bad_server(const char *raw_response, const char *end_of_reason)
 {
     struct host a;
     struct fake_agent fake;
     char reason[128];
     prepare_fake(&a, &fake);
-    fake.nonsense = nonsense;
+    fake.raw_response = raw_response;
     host_open(&a);
     RUN_UNTIL(a.downs == 1, SOON_MS);
     snprintf(reason, sizeof reason, "127.0.0.1 port %d: %s\n", fake.port, end_of_reason);
@@ -255,24 +267,24 @@ static void expect_nonsense(const char *nonsense, const char *end_of_reason)
     stop_fake(&a, &fake);
 }
 
-TEST(says_what_is_no_agent)
+TEST(server_that_is_no_serf_agent_is_reported)
 {
     static const char no_agent[] = "the server is not a Serf agent";
-    expect_nonsense("HTTP/1.1 400 Bad Request\r\n\r\n", no_agent);
-    expect_nonsense("\x82\xa5"
-                    "Error\xc0\xa3"
-                    "Seq\x02",
-                    no_agent);
-    expect_nonsense("\x81\xa5"
-                    "Error\xa0",
-                    no_agent);
-    expect_nonsense("\x91\x01", no_agent);
-    expect_nonsense("\xc1", no_agent);
-    expect_nonsense("\xdd\xff\xff\xff\xff", no_agent);
-    expect_nonsense("", "the connection was closed before a response arrived");
+    expect_bad_server("HTTP/1.1 400 Bad Request\r\n\r\n", no_agent);
+    expect_bad_server("\x82\xa5"
+                      "Error\xc0\xa3"
+                      "Seq\x02",
+                      no_agent);
+    expect_bad_server("\x81\xa5"
+                      "Error\xa0",
+                      no_agent);
+    expect_bad_server("\x91\x01", no_agent);
+    expect_bad_server("\xc1", no_agent);
+    expect_bad_server("\xdd\xff\xff\xff\xff", no_agent);
+    expect_bad_server("", "the connection was closed before a response arrived");
 }
 
-TEST(says_that_nobody_answers)
+TEST(unanswered_handshake_is_reported_and_retried)
 {
     struct host a;
     struct fake_agent fake;
@@ -289,7 +301,7 @@ TEST(says_that_nobody_answers)
     stop_fake(&a, &fake);
 }
 
-TEST(says_that_nobody_listens)
+TEST(refused_connection_is_reported_once)
 {
     struct host a;
     char reason[128];
@@ -299,11 +311,11 @@ TEST(says_that_nobody_listens)
     snprintf(reason, sizeof reason, "127.0.0.1 port %d: connection refused\n", a.config.port);
     ck_assert_str_eq(a.reasons, reason);
     hosts_run_for(1000);
-    ck_assert_int_eq(a.downs, 1); // one a reason, not one a try
+    ck_assert_int_eq(a.downs, 1); // one call for each reason, not for each attempt
     host_stop(&a);
 }
 
-TEST(says_how_the_agent_was_lost)
+TEST(frozen_and_killed_agents_are_reported_with_different_reasons)
 {
     struct host a;
     serf_agents_run(&agents, 0, "");
@@ -322,11 +334,12 @@ TEST(says_how_the_agent_was_lost)
     host_stop(&a);
 }
 
-// --- What an agent should not send ---------------------------------------------------------------
+// --- Invalid input from an agent -----------------------------------------------------------------
 
 CASE("nonsense");
 
-static void expect_loss(const void *bytes, size_t len, const char *reason)
+// The agent sends these bytes. The link must go down with `reason`, and then come up again.
+static void expect_reconnect(const void *bytes, size_t len, const char *reason)
 {
     struct host a;
     struct fake_agent fake;
@@ -338,34 +351,34 @@ static void expect_loss(const void *bytes, size_t len, const char *reason)
     stop_fake(&a, &fake);
 }
 
-TEST(leaves_an_agent_that_talks_nonsense)
+TEST(malformed_or_unexpected_message_causes_a_reconnect)
 {
-    static const char no_answer[] = "the Serf agent sent a malformed response\n";
-    expect_loss("\xc1", 1, no_answer);
-    expect_loss("\x05", 1, no_answer);
-    expect_loss("\x91\x91\x91\x91\x91\x01", 6, no_answer);
-    expect_loss("\x82\xa5"
-                "Error\xa0\xa3"
-                "Seq\x08",
-                13, "the Serf agent sent an unexpected response\n");
-    expect_loss("\x82\xa5"
-                "Error\xa0\xa3"
-                "Seq\x03\x81\xa4"
-                "Name\xa1g",
-                21, "the Serf agent sent a malformed user event\n");
+    static const char malformed[] = "the Serf agent sent a malformed response\n";
+    expect_reconnect("\xc1", 1, malformed);
+    expect_reconnect("\x05", 1, malformed);
+    expect_reconnect("\x91\x91\x91\x91\x91\x01", 6, malformed);
+    expect_reconnect("\x82\xa5"
+                     "Error\xa0\xa3"
+                     "Seq\x08",
+                     13, "the Serf agent sent an unexpected response\n");
+    expect_reconnect("\x82\xa5"
+                     "Error\xa0\xa3"
+                     "Seq\x03\x81\xa4"
+                     "Name\xa1g",
+                     21, "the Serf agent sent a malformed user event\n");
 }
 
-TEST(takes_no_more_than_64_kib_at_once)
+TEST(message_over_64_kib_causes_a_reconnect)
 {
     static const char reason[] = "the Serf agent sends a message of over 64 KiB\n";
-    expect_loss("\xdd\xff\xff\xff\xff", 5, reason);
-    expect_loss("\xdf\xff\xff\xff\xff", 5, reason);
-    expect_loss("\xc6\x00\x01\x00\x00", 5, reason);
-    expect_loss("\x81\x01\xdc\xff\xff", 5, reason);
+    expect_reconnect("\xdd\xff\xff\xff\xff", 5, reason);
+    expect_reconnect("\xdf\xff\xff\xff\xff", 5, reason);
+    expect_reconnect("\xc6\x00\x01\x00\x00", 5, reason);
+    expect_reconnect("\x81\x01\xdc\xff\xff", 5, reason);
 }
 
-// A stream that was ended may have something left to say.
-TEST(passes_over_what_comes_late_of_a_group_that_was_left)
+// A stream may still deliver an event after it was stopped.
+TEST(late_event_of_a_group_that_was_left_is_ignored)
 {
     struct host a;
     struct fake_agent fake;
@@ -384,12 +397,12 @@ TEST(passes_over_what_comes_late_of_a_group_that_was_left)
     stop_fake(&a, &fake);
 }
 
-// --- Names ---------------------------------------------------------------------------------------
+// --- Event names ---------------------------------------------------------------------------------
 
 CASE("names");
 
-// As Python nodes name their events.
-TEST(has_dots_for_the_slashes_of_a_prefix)
+// Python nodes name their events in the same way.
+TEST(slashes_in_a_prefix_become_dots_in_event_names)
 {
     struct host a;
     struct fake_agent fake;
@@ -398,15 +411,15 @@ TEST(has_dots_for_the_slashes_of_a_prefix)
     host_open(&a);
     host_join(&a, "g");
     RUN_UNTIL(a.is_up, SOON_MS);
-    ck_assert_str_eq(fake.types, "user:fleet.north.g,user:fleet.north.g/@\n");
+    ck_assert_str_eq(fake.stream_types, "user:fleet.north.g,user:fleet.north.g/@\n");
     fake_agent_send_event(&fake, "fleet.north.g", 1, "x");
     RUN_UNTIL(a.messages == 1, SOON_MS);
     ck_assert_str_eq(a.group, "g");
     stop_fake(&a, &fake);
 }
 
-// An agent would take it for two names; so the stream is of all events.
-TEST(hears_only_its_own_of_a_name_with_a_comma)
+// An agent would read a name with a comma as two names, so the transport requests all user events.
+TEST(group_with_a_comma_in_its_name_receives_only_its_own_events)
 {
     struct host a;
     struct fake_agent fake;
@@ -414,7 +427,7 @@ TEST(hears_only_its_own_of_a_name_with_a_comma)
     host_open(&a);
     host_join(&a, "g,h");
     RUN_UNTIL(a.is_up, SOON_MS);
-    ck_assert_str_eq(fake.types, "user\n");
+    ck_assert_str_eq(fake.stream_types, "user\n");
     fake_agent_send_event(&fake, "actor.g", 1, "not mine");
     fake_agent_send_event(&fake, "actor.g,h2", 1, "not mine");
     fake_agent_send_event(&fake, "actor.g,h", 1, "mine");
@@ -423,13 +436,13 @@ TEST(hears_only_its_own_of_a_name_with_a_comma)
     stop_fake(&a, &fake);
 }
 
-TEST(refuses_a_name_that_leaves_no_room)
+TEST(event_name_that_leaves_no_room_for_a_packet_is_rejected)
 {
     struct host a;
     struct fake_agent fake;
     char prefix[512];
     memset(prefix, 'p', sizeof prefix);
-    prefix[394] = '\0'; // with ".g" 396
+    prefix[394] = '\0'; // with ".g", the event name has 396 bytes
     prepare_fake(&a, &fake);
     a.config.prefix = prefix;
     host_open(&a);
@@ -449,7 +462,7 @@ TEST(refuses_a_name_that_leaves_no_room)
 CASE("channels");
 
 // The channels are joined in either order, before or after the link is up, and left in that order.
-TEST(shares_one_stream_between_the_channels_of_a_group, .loops = 4)
+TEST(both_channels_of_a_group_share_one_stream, .loops = 4)
 {
     static const char *const names[] = {"g", "g/@"}, *const events[] = {"actor.g", "actor.g/@"};
     int first = _i % 2, second = 1 - first;
@@ -463,7 +476,7 @@ TEST(shares_one_stream_between_the_channels_of_a_group, .loops = 4)
     host_join(&a, names[second]);
     RUN_UNTIL(a.is_up, SOON_MS);
     settle(&a);
-    ck_assert_str_eq(fake.types, "user:actor.g,user:actor.g/@\n");
+    ck_assert_str_eq(fake.stream_types, "user:actor.g,user:actor.g/@\n");
     fake_agent_send_event(&fake, events[first], 1, "joined");
     RUN_UNTIL(a.messages == 1, SOON_MS);
     ck_assert_str_eq(a.group, names[first]);
@@ -481,7 +494,7 @@ TEST(shares_one_stream_between_the_channels_of_a_group, .loops = 4)
 }
 
 // The last packet of each burst must arrive last, although it is on the other channel.
-TEST(keeps_the_order_across_the_channels_of_a_group)
+TEST(packets_keep_their_order_across_the_channels_of_a_group)
 {
     struct host a;
     serf_agents_run(&agents, 0, "");
@@ -502,7 +515,7 @@ TEST(keeps_the_order_across_the_channels_of_a_group)
 
 CASE("sending");
 
-TEST(tells_that_an_event_is_refused)
+TEST(refused_event_is_logged_and_not_acknowledged)
 {
     struct host a;
     char packet[200] = "x";
@@ -522,8 +535,8 @@ TEST(tells_that_an_event_is_refused)
     host_stop(&a);
 }
 
-// An agent crashes when a stream ends that it is about to tell of an event.
-TEST(waits_for_its_last_event_before_it_closes)
+// A real agent crashes if a stream ends just before the agent delivers an event on it.
+TEST(orderly_close_waits_for_the_last_echo)
 {
     struct host a;
     struct fake_agent fake;
@@ -542,7 +555,7 @@ TEST(waits_for_its_last_event_before_it_closes)
     stop_fake(&a, &fake);
 }
 
-TEST(waits_for_its_last_event_before_it_leaves)
+TEST(stream_of_a_left_group_stays_until_the_last_echo)
 {
     struct host a;
     struct fake_agent fake;
@@ -564,7 +577,8 @@ TEST(waits_for_its_last_event_before_it_leaves)
     stop_fake(&a, &fake);
 }
 
-TEST(unsubscribes_before_its_goodbye_and_awaits_no_echo)
+// The goodbye is a node's last packet to a group. prepare_leave() declares that it comes next.
+TEST(prepared_leave_stops_the_stream_before_the_goodbye)
 {
     struct host a;
     struct fake_agent fake;
@@ -586,12 +600,12 @@ TEST(unsubscribes_before_its_goodbye_and_awaits_no_echo)
     stop_fake(&a, &fake);
 }
 
-TEST(sends_its_goodbye_before_an_abrupt_close)
+TEST(goodbye_is_sent_before_an_abrupt_close)
 {
     struct host a;
     struct fake_agent fake;
     start_fake(&a, &fake);
-    fake.ignored = "stop"; // a second answer would meet a reset connection
+    fake.ignored = "stop"; // a second response would meet a reset connection
     transport_serf_prepare_leave(a.transport, "g");
     host_say(&a, "g", "bye");
     host_close(&a, false);
@@ -599,7 +613,7 @@ TEST(sends_its_goodbye_before_an_abrupt_close)
     stop_fake(&a, &fake);
 }
 
-TEST(waits_for_the_echo_on_its_old_stream_after_a_rejoin)
+TEST(old_stream_stays_after_a_rejoin_until_its_own_echo)
 {
     struct host a;
     struct fake_agent fake;
@@ -621,7 +635,7 @@ TEST(waits_for_the_echo_on_its_old_stream_after_a_rejoin)
     stop_fake(&a, &fake);
 }
 
-TEST(stays_subscribed_while_an_earlier_echo_is_due)
+TEST(prepared_leave_keeps_the_stream_while_an_earlier_echo_is_due)
 {
     struct host a;
     struct fake_agent fake;
@@ -638,13 +652,13 @@ TEST(stays_subscribed_while_an_earlier_echo_is_due)
     stop_fake(&a, &fake);
 }
 
-TEST(waits_for_no_event_that_was_refused)
+TEST(leave_awaits_no_echo_of_a_refused_event)
 {
     struct host a;
     struct fake_agent fake;
     start_fake(&a, &fake);
     fake.refused = "event";
-    fake.words = "no";
+    fake.error_text = "no";
     host_say(&a, "g", "bye");
     host_leave(&a, "g");
     RUN_UNTIL(fake.stopped == fake.stream, SOON_MS);
@@ -661,8 +675,8 @@ static void send_many(struct host *host, int count)
     }
 }
 
-// An agent confirms at once what gossip cannot carry.
-TEST(leaves_gossip_the_time_that_it_needs)
+// An agent acknowledges events at once, even more of them than gossip can carry.
+TEST(sending_is_limited_to_the_rate_of_gossip)
 {
     struct host a;
     struct fake_agent fake;
@@ -677,7 +691,7 @@ TEST(leaves_gossip_the_time_that_it_needs)
     stop_fake(&a, &fake);
 }
 
-TEST(drops_the_oldest_that_waits_to_be_sent)
+TEST(overflow_of_the_send_queue_is_logged_and_the_link_stays_up)
 {
     struct host a;
     struct fake_agent fake;
@@ -696,13 +710,14 @@ TEST(drops_the_oldest_that_waits_to_be_sent)
 
 CASE("link");
 
-TEST(asks_by_itself_whether_the_agent_is_there)
+// The transport's ping is a `stop` request for a stream that does not exist.
+TEST(idle_link_pings_the_agent_and_detects_its_silence)
 {
     struct host a;
     struct fake_agent fake;
     start_fake(&a, &fake);
-    int questions = fake.questions;
-    RUN_UNTIL(fake.questions >= questions + 3, 2500);
+    int requests = fake.requests;
+    RUN_UNTIL(fake.requests >= requests + 3, 2500);
     ck_assert_int_eq(a.downs, 0);
     fake.ignored = "stop";
     RUN_UNTIL(a.downs == 1, 2000);
@@ -710,8 +725,9 @@ TEST(asks_by_itself_whether_the_agent_is_there)
     stop_fake(&a, &fake);
 }
 
-// What the agent answered meanwhile waits in the socket.
-TEST(gives_the_agent_its_time_anew_after_a_standstill)
+// The process stalls for longer than the keepalive, with a request open. A response may be waiting
+// in the socket by then, so the stall must not count against the agent.
+TEST(response_timeout_restarts_after_the_process_has_stalled)
 {
     struct host a;
     struct fake_agent fake;
@@ -725,7 +741,7 @@ TEST(gives_the_agent_its_time_anew_after_a_standstill)
     stop_fake(&a, &fake);
 }
 
-TEST(tries_all_addresses_of_a_name)
+TEST(all_addresses_of_a_name_are_tried)
 {
     struct host a;
     struct fake_agent fake;
@@ -737,7 +753,7 @@ TEST(tries_all_addresses_of_a_name)
     stop_fake(&a, &fake);
 }
 
-TEST(says_that_a_host_is_unknown)
+TEST(unknown_host_name_is_reported)
 {
     struct host a;
     prepare_host(&a, "a", 7373);
@@ -748,7 +764,7 @@ TEST(says_that_a_host_is_unknown)
     host_stop(&a);
 }
 
-TEST(runs_on_while_a_lookup_blocks)
+TEST(blocked_name_lookup_does_not_stall_the_loop)
 {
     struct host a;
     pthread_mutex_lock(&lookup_gate);
@@ -764,7 +780,7 @@ TEST(runs_on_while_a_lookup_blocks)
     host_stop(&a);
 }
 
-TEST(closes_while_a_lookup_blocks)
+TEST(close_completes_while_a_name_lookup_blocks)
 {
     struct host a;
     pthread_mutex_lock(&lookup_gate);
@@ -775,27 +791,27 @@ TEST(closes_while_a_lookup_blocks)
     host_close(&a, true);
     RUN_UNTIL(a.closeds == 1, 1000);
     host_stop(&a);
-    pthread_mutex_unlock(&lookup_gate); // its thread ends by itself
+    pthread_mutex_unlock(&lookup_gate); // the lookup's thread then ends by itself
 }
 
-static void refuse_to_open(struct host *host, const char *expected)
+static void check_open_fails(struct host *host, const char *expected)
 {
     char why[128] = "";
     ck_assert_int_eq(host_try_open(host, why, sizeof why), -EINVAL);
     ck_assert_str_eq(why, expected);
 }
 
-TEST(refuses_what_can_never_work)
+TEST(open_rejects_an_invalid_port_host_or_user)
 {
     struct host a;
     prepare_host(&a, "a", 70000);
-    refuse_to_open(&a, "the port must be 1 to 65535");
+    check_open_fails(&a, "the port must be 1 to 65535");
     a.config.port = 0;
     a.config.address = "";
-    refuse_to_open(&a, "a Serf URL needs a host");
+    check_open_fails(&a, "a Serf URL needs a host");
     a.config.address = "127.0.0.1";
     a.config.user = "me";
-    refuse_to_open(&a, "Serf takes a key but no user name: serf://:KEY@HOST");
+    check_open_fails(&a, "Serf takes a key but no user name: serf://:KEY@HOST");
     host_stop(&a);
 }
 
@@ -803,7 +819,9 @@ TEST(refuses_what_can_never_work)
 
 CASE("late events");
 
-TEST(drops_what_comes_too_late)
+// An event is late if its Lamport time, Serf's logical clock, is below a time that the transport
+// saw 2 s earlier. An equal time is accepted.
+TEST(event_with_an_outdated_lamport_time_is_dropped)
 {
     struct host a;
     struct fake_agent fake;
@@ -817,7 +835,7 @@ TEST(drops_what_comes_too_late)
     ck_assert_str_eq(a.logs,
                      "a Serf user event of actor.g came too late and was dropped: 1 so far\n");
     int messages = a.messages;
-    ck_assert_int_gt(messages, 5); // those of the first 2 s
+    ck_assert_int_gt(messages, 5); // the events of the first 2 s were delivered
     fake_agent_send_event(&fake, "actor.g", 8, "old");
     fake_agent_send_event(&fake, "actor.g", 10, "of one who has missed the first");
     fake_agent_send_event(&fake, "actor.g", 11, "newer");
@@ -826,19 +844,19 @@ TEST(drops_what_comes_too_late)
     stop_fake(&a, &fake);
 }
 
-static void say_until(struct host *from, const struct host *to, const char *text)
+static void send_until_received(struct host *from, const struct host *to, const char *text)
 {
-    for (int said = 0; strcmp(to->last, text) != 0; said++) {
+    for (int sent_count = 0; strcmp(to->last, text) != 0; sent_count++) {
         int64_t again_ns = now_ns() + 100000000;
-        ck_assert_msg(said < 50, "not in time: %s", text);
+        ck_assert_msg(sent_count < 50, "not in time: %s", text);
         host_say(from, "g", text);
         RUN_UNTIL(strcmp(to->last, text) == 0 || now_ns() > again_ns, 1000);
     }
 }
 
-// Two agents that have never met, each with a past; then one takes the other's over, as after a
-// split. What is said from then on comes through.
-TEST(drops_the_past_of_agents_that_are_met_again)
+// Two agents that have never met each have past events. Then one joins the other, as when a
+// partition heals, and replays its events there. Events that are sent afterwards must still arrive.
+TEST(events_replayed_after_a_partition_are_dropped_as_late)
 {
     struct host a, b;
     agents.apart = true;
@@ -852,12 +870,12 @@ TEST(drops_the_past_of_agents_that_are_met_again)
             host_say(&b, "g", "past of b");
         }
     }
-    RUN_UNTIL(a.messages == 30 && b.messages == 20, SOON_MS); // their own
+    RUN_UNTIL(a.messages == 30 && b.messages == 20, SOON_MS); // the echoes
     hosts_run_for(2500);
     serf_agents_join(&agents, 1, 0);
     RUN_UNTIL(contains(a.logs, "came too late"), SOON_MS);
-    say_until(&b, &a, "new of b");
-    say_until(&a, &b, "new of a");
+    send_until_received(&b, &a, "new of b");
+    send_until_received(&a, &b, "new of a");
     ck_assert_str_eq(a.first, "past of a");
     host_stop(&a);
     host_stop(&b);

@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: MIT
-// Tests how the Serf transport tells who is there (rule H1): the fate of tags, against real
-// agents, and against an agent that lists what a test says. conform_serf.c has what all transports
-// promise.
+// Tests how the Serf transport reports who is there (rule H1). conform_serf.c tests what all
+// transports have in common.
+//
+// In this file, an agent is a Serf agent. A node announces itself with the tag actor/@/NAME on its
+// agent, whose tags may have 512 bytes in all. On an orderly close, the node leaves a farewell: the
+// tag actor/@left/NAME with its incarnation, the number that identifies its process.
+//
+// The first tests start real agents, and the others set the member list of a fake one
+// (fake_agent.h). Each node is a `struct host` (host.h), whose `peers` has a line for each presence
+// notification: "+NAME ANNOUNCEMENT" for a node that is here, and "-NAME " for one that is gone.
 #include "asyncactor/actor.h"
 #include "fake_agent.h"
 #include "harness/test.h"
@@ -14,8 +21,10 @@
 #include <signal.h>
 #include <string.h>
 
-enum { TOLD_MS = 8000, GONE_MS = 15000, RESTORE_MS = 12000, SEEN_MAX = 1024, ABOUT_MAX = 4096 };
+enum { NOTIFY_MS = 8000, GONE_MS = 15000, RESTORE_MS = 12000, SEEN_MAX = 1024, ABOUT_MAX = 4096 };
 
+// ABOUT is an announcement, and TAG is the text of its tag. That text begins with the mark of a
+// node that responds when it is asked whether it is alive.
 #define MARKED "{\"keepalive\":5,"
 #define ABOUT "{" PAIRS
 #define TAG MARKED PAIRS
@@ -71,8 +80,8 @@ static void start_host(struct host *host, const char *name, int agent)
 FIXTURE(.set_up = make_agents, .tear_down = remove_agents, .timeout_s = 60);
 CASE("real agents");
 
-// An agent may keep one of two tags that are set at once.
-TEST(many_share_an_agent)
+// An agent may keep only one of two tags that are set at the same time.
+TEST(five_nodes_on_one_agent_all_see_each_other)
 {
     enum { HOSTS = 5 };
     static const char *const names[HOSTS] = {"a", "b", "c", "d", "e"};
@@ -88,7 +97,7 @@ TEST(many_share_an_agent)
         for (int of = 0; of < HOSTS; of++) {
             char line[16];
             snprintf(line, sizeof line, "+%s {}\n", names[of]);
-            RUN_UNTIL(i == of || contains(hosts[i].peers, line), 4 * TOLD_MS);
+            RUN_UNTIL(i == of || contains(hosts[i].peers, line), 4 * NOTIFY_MS);
         }
     }
     for (int i = 0; i < HOSTS; i++) {
@@ -96,7 +105,7 @@ TEST(many_share_an_agent)
     }
 }
 
-TEST(takes_what_its_agent_has_room_for)
+TEST(announcement_is_truncated_to_the_room_in_the_agents_tags)
 {
     struct host a, b;
     char long_tag[600], about[1024];
@@ -108,13 +117,13 @@ TEST(takes_what_its_agent_has_room_for)
     start_host(&a, "a", 0);
     start_host(&b, "b", 0);
     announce(&a, about);
-    RUN_UNTIL(contains(b.peers, "+a {\"incarnation\":5,\"groups\":[\"g\"]}\n"), TOLD_MS);
+    RUN_UNTIL(contains(b.peers, "+a {\"incarnation\":5,\"groups\":[\"g\"]}\n"), NOTIFY_MS);
     RUN_UNTIL(contains(a.logs,
                        "the Serf agent's tags have room for 32 of the 641 bytes that this node "
                        "announces; the announcement is truncated\n"),
-              TOLD_MS);
+              NOTIFY_MS);
     announce(&a, "{\"incarnation\":5}");
-    RUN_UNTIL(contains(b.peers, "+a {\"incarnation\":5}\n"), TOLD_MS);
+    RUN_UNTIL(contains(b.peers, "+a {\"incarnation\":5}\n"), NOTIFY_MS);
     ck_assert_int_eq(count_lines(b.peers, "-a "), 0);
     host_stop(&a);
     host_stop(&b);
@@ -134,10 +143,10 @@ TEST(agent_with_a_tags_file_starts_again, .loops = 2)
     start_host(&a, "a", 0);
     start_host(&b, "b", 0);
     announce(&a, about);
-    RUN_UNTIL(contains(b.peers, line), TOLD_MS);
+    RUN_UNTIL(contains(b.peers, line), NOTIFY_MS);
     if (_i == 0) {
         announce(&b, "{\"incarnation\":6}");
-        RUN_UNTIL(contains(b.logs, "no room for this node's presence tag"), TOLD_MS);
+        RUN_UNTIL(contains(b.logs, "no room for this node's presence tag"), NOTIFY_MS);
     }
     ck_assert(!contains(a.logs, "refuses") && !contains(b.logs, "refuses"));
     host_close(&b, true);
@@ -149,6 +158,7 @@ TEST(agent_with_a_tags_file_starts_again, .loops = 2)
     host_stop(&a);
 }
 
+// SIGHUP makes the agent reload its tags from its configuration, which removes the node's tag.
 TEST(reload_of_an_agent_ends_no_presence)
 {
     struct host a, b;
@@ -157,8 +167,8 @@ TEST(reload_of_an_agent_ends_no_presence)
     start_host(&a, "a", 0);
     start_host(&b, "b", 1);
     announce(&a, ABOUT);
-    RUN_UNTIL(contains(b.peers, "+a " ABOUT "\n"), TOLD_MS);
-    hosts_run_for(2000); // the tag is set twice
+    RUN_UNTIL(contains(b.peers, "+a " ABOUT "\n"), NOTIFY_MS);
+    hosts_run_for(2000); // the transport sets each tag twice
     serf_agents_signal(&agents, 0, SIGHUP);
     hosts_run_for(RESTORE_MS + 3000);
     ck_assert_str_eq(b.peers, "+a " ABOUT "\n");
@@ -166,8 +176,8 @@ TEST(reload_of_an_agent_ends_no_presence)
     host_stop(&b);
 }
 
-// Its tags are gone with it; the others hear of it again when it is back.
-TEST(announces_again_when_its_agent_is_back)
+// A killed agent loses its tags.
+TEST(announcement_is_repeated_after_an_agent_restart)
 {
     struct host a, b;
     serf_agents_run(&agents, 0, "");
@@ -175,21 +185,21 @@ TEST(announces_again_when_its_agent_is_back)
     start_host(&a, "a", 0);
     start_host(&b, "b", 1);
     announce(&a, "{}");
-    RUN_UNTIL(contains(b.peers, "+a {}\n"), TOLD_MS);
+    RUN_UNTIL(contains(b.peers, "+a {}\n"), NOTIFY_MS);
     serf_agents_kill(&agents, 0);
     RUN_UNTIL(contains(b.peers, "-a \n"), GONE_MS);
     serf_agents_run(&agents, 0, "");
     RUN_UNTIL(count_lines(b.peers, "+a {}\n") == 2, GONE_MS);
     host_close(&a, true);
     host_stop(&a);
-    RUN_UNTIL(count_lines(b.peers, "-a \n") == 2, TOLD_MS);
+    RUN_UNTIL(count_lines(b.peers, "-a \n") == 2, NOTIFY_MS);
     ck_assert_str_eq(b.logs, "");
     host_stop(&b);
 }
 
-// Of three that share an agent with a newcomer, one lives, one is of a release that does not
-// respond, and one has crashed. They leave the newcomer too little room.
-TEST(deletes_only_the_tag_of_a_crashed_node)
+// Three nodes share an agent with a newcomer, and leave it too little room. One is alive, one runs
+// an old release that does not respond when it is asked whether it is alive, and one has crashed.
+TEST(newcomer_deletes_only_the_tag_of_a_crashed_node)
 {
     static const char about[] = "{\"incarnation\":9,\"room\":\"for the whole announcement\"}";
     struct host living, newcomer;
@@ -202,26 +212,26 @@ TEST(deletes_only_the_tag_of_a_crashed_node)
     start_host(&living, "living", 0);
     announce(&living, "{\"incarnation\":8}");
     start_host(&newcomer, "new", 0);
-    RUN_UNTIL(contains(newcomer.peers, "+living {\"incarnation\":8}\n"), TOLD_MS);
+    RUN_UNTIL(contains(newcomer.peers, "+living {\"incarnation\":8}\n"), NOTIFY_MS);
     transport_serf_doubt_record(newcomer.transport, "living");
     announce(&newcomer, about);
-    RUN_UNTIL(contains(newcomer.logs, "the announcement is truncated"), TOLD_MS);
+    RUN_UNTIL(contains(newcomer.logs, "the announcement is truncated"), NOTIFY_MS);
     RUN_UNTIL(contains(living.peers, "-dead \n") && contains(living.peers, about),
               GONE_MS + RESTORE_MS);
-    hosts_run_for(4000); // a question for the living one would have run out by now
+    hosts_run_for(4000); // a question to the living node would have timed out by now
     ck_assert_int_eq(count_lines(newcomer.peers, "-"), 1);
     host_stop(&living);
     host_stop(&newcomer);
 }
 
-// --- An agent that lists what a test says ------------------------------------------------------
+// --- The node's own tag, on a fake agent -------------------------------------------------------
 
 FIXTURE(.timeout_s = 60);
 CASE("its own tag");
 
 static struct fake_agent fake;
 
-// A host that is yet to be opened, and its agent on the same loop.
+// Prepares a host without opening it, and starts a fake agent on the host's loop.
 static void prepare_fake(struct host *host)
 {
     prepare_host(host, "a", 0);
@@ -241,23 +251,25 @@ static void start_fake(struct host *host)
     open_fake(host);
 }
 
+// Waits until the transport has requested the member list `lists` times in all.
 static void await_list(int lists)
 {
-    RUN_UNTIL(fake.lists >= lists, TOLD_MS);
+    RUN_UNTIL(fake.lists >= lists, NOTIFY_MS);
     hosts_run_for(50);
 }
 
+// Sends a membership event, which makes the transport request the member list again.
 static void list_again(void)
 {
     int lists = fake.lists;
-    fake_agent_tell(&fake, NULL);
+    fake_agent_send_member_event(&fake, NULL);
     await_list(lists + 1);
 }
 
-// Waits for the lines, and checks that no others have come.
-static void assert_told(const struct host *host, const char *lines)
+// Waits for these presence notifications, and checks that no others have arrived.
+static void assert_notified(const struct host *host, const char *lines)
 {
-    RUN_UNTIL(strlen(host->peers) >= strlen(lines), TOLD_MS);
+    RUN_UNTIL(strlen(host->peers) >= strlen(lines), NOTIFY_MS);
     ck_assert_str_eq(host->peers, lines);
 }
 
@@ -274,43 +286,43 @@ static void set_tag(int number, const char *agent, const char *key, const char *
     fake.tags[number] = (struct fake_tag){agent, key, text};
 }
 
-TEST(removes_its_tag_at_the_end, .loops = 2)
+TEST(close_removes_the_tag_and_leaves_a_farewell_only_if_orderly, .loops = 2)
 {
     struct host a;
     start_fake(&a);
     announce(&a, ABOUT);
-    RUN_UNTIL(contains(fake.set, "actor/@/a " TAG "\n"), SOON_MS);
+    RUN_UNTIL(contains(fake.tag_changes, "actor/@/a " TAG "\n"), SOON_MS);
     host_close(&a, _i != 0);
-    RUN_UNTIL(contains(fake.set, "-actor/@/a\n"), SOON_MS);
-    ck_assert_int_eq(count_lines(fake.set, "actor/@left/a 5\n"), _i);
+    RUN_UNTIL(contains(fake.tag_changes, "-actor/@/a\n"), SOON_MS);
+    ck_assert_int_eq(count_lines(fake.tag_changes, "actor/@left/a 5\n"), _i);
     stop_fake(&a);
 }
 
-// An agent that does not answer holds nobody up.
-TEST(ends_though_its_agent_does_not)
+TEST(close_completes_although_the_agent_ignores_the_tag_request)
 {
     struct host a;
     start_fake(&a);
     announce(&a, "{}");
-    RUN_UNTIL(fake.set[0] != '\0', SOON_MS);
+    RUN_UNTIL(fake.tag_changes[0] != '\0', SOON_MS);
     fake.ignored = "tags";
     host_close(&a, true);
     RUN_UNTIL(a.closeds == 1, 1000);
     stop_fake(&a);
 }
 
-TEST(nothing_announced_is_nothing_to_remove)
+TEST(close_without_an_announcement_changes_no_tag)
 {
     struct host a;
     start_fake(&a);
     await_list(1);
     host_close(&a, true);
     RUN_UNTIL(a.closeds == 1, 400);
-    ck_assert_str_eq(fake.set, "");
+    ck_assert_str_eq(fake.tag_changes, "");
     stop_fake(&a);
 }
 
-// Gives the agent a tag that leaves `room` bytes for the text of this node's, which is over 31.
+// Gives the agent a tag that leaves `room` bytes for the text of this node's tag. The sum assumes a
+// text of over 31 bytes, whose MessagePack header has 3 bytes.
 static void leave_room(size_t room)
 {
     static char filler[512];
@@ -320,23 +332,23 @@ static void leave_room(size_t room)
     set_tag(0, FAKE_AGENT_NAME, "role", filler);
 }
 
-TEST(leaves_out_what_stands_last)
+TEST(truncation_omits_the_last_pairs_of_the_announcement)
 {
     struct host a;
     start_fake(&a);
     leave_room(strlen(TAG) - 1);
     announce(&a, ABOUT);
-    RUN_UNTIL(contains(fake.set,
+    RUN_UNTIL(contains(fake.tag_changes,
                        "actor/@/a " MARKED "\"incarnation\":5,\"groups\":[\"g\"],\"tags\":{\"k\":"
                        "\"t, {\\\\\\\"\"}}\n"),
               SOON_MS);
     leave_room(34);
     announce(&a, ABOUT);
-    RUN_UNTIL(contains(fake.set, "actor/@/a " MARKED "\"incarnation\":5}\n"), SOON_MS);
-    ck_assert(!contains(fake.set, TAG));
+    RUN_UNTIL(contains(fake.tag_changes, "actor/@/a " MARKED "\"incarnation\":5}\n"), SOON_MS);
+    ck_assert(!contains(fake.tag_changes, TAG));
     leave_room(34);
     announce(&a, "no object");
-    RUN_UNTIL(contains(fake.set, "actor/@/a no object\n"), SOON_MS);
+    RUN_UNTIL(contains(fake.tag_changes, "actor/@/a no object\n"), SOON_MS);
     ck_assert_int_eq(a.downs, 0);
     stop_fake(&a);
 }
@@ -350,11 +362,12 @@ TEST(full_agent_gets_neither_tag_nor_farewell)
     RUN_UNTIL(contains(a.logs, "no room for this node's presence tag"), SOON_MS);
     host_close(&a, true);
     RUN_UNTIL(a.closeds == 1, SOON_MS);
-    ck_assert_str_eq(fake.set, "-actor/@/a\n");
+    ck_assert_str_eq(fake.tag_changes, "-actor/@/a\n");
     stop_fake(&a);
 }
 
-// Another client has taken the room since the list.
+// Another client has taken the room since the last member list. A real agent writes even a refused
+// tag to its tags file, and only an accepted request repairs that file.
 TEST(refused_tag_is_followed_by_an_accepted_request)
 {
     struct host a;
@@ -365,13 +378,13 @@ TEST(refused_tag_is_followed_by_an_accepted_request)
                        "the Serf agent refuses this node's presence tag (\"Encoded length of "
                        "tags exceeds limit of 512 bytes\")\n"),
               SOON_MS);
-    RUN_UNTIL(contains(fake.set, "-actor/@left/a\n"), SOON_MS);
+    RUN_UNTIL(contains(fake.tag_changes, "-actor/@left/a\n"), SOON_MS);
     fake.tag_max = 0;
-    RUN_UNTIL(contains(fake.set, TAG), TOLD_MS);
+    RUN_UNTIL(contains(fake.tag_changes, TAG), NOTIFY_MS);
     stop_fake(&a);
 }
 
-TEST(what_is_too_long_is_not_announced)
+TEST(oversized_announcement_is_rejected)
 {
     struct host a;
     char about[ABOUT_MAX + 2];
@@ -379,31 +392,32 @@ TEST(what_is_too_long_is_not_announced)
     memset(about, 'x', ABOUT_MAX + 1);
     about[ABOUT_MAX + 1] = '\0';
     ck_assert_int_eq(host_announce(&a, about), -EMSGSIZE);
-    ck_assert_str_eq(fake.set, "");
+    ck_assert_str_eq(fake.tag_changes, "");
     stop_fake(&a);
 }
 
-// Twice each time, since agents gossip.
-TEST(sets_a_tag_again_that_is_missing)
+// The transport sets a tag twice each time, because gossip may miss an agent. It leaves the tag
+// alone once another process of the same name has set it.
+TEST(tag_that_is_missing_from_the_member_list_is_set_again)
 {
     struct host a;
     start_fake(&a);
     announce(&a, "{}");
-    RUN_UNTIL(count_lines(fake.set, "actor/@/a {}\n") == 2, SOON_MS);
+    RUN_UNTIL(count_lines(fake.tag_changes, "actor/@/a {}\n") == 2, SOON_MS);
     list_again();
-    RUN_UNTIL(count_lines(fake.set, "actor/@/a {}\n") == 4, 6000);
+    RUN_UNTIL(count_lines(fake.tag_changes, "actor/@/a {}\n") == 4, 6000);
     set_tag(0, "agent", "actor/@/a", "of another process of this name");
     list_again();
     hosts_run_for(4500);
-    ck_assert_int_eq(count_lines(fake.set, "actor/@/a {}\n"), 4);
+    ck_assert_int_eq(count_lines(fake.tag_changes, "actor/@/a {}\n"), 4);
     stop_fake(&a);
 }
 
-// --- What an agent lists -----------------------------------------------------------------------
+// --- The member list ---------------------------------------------------------------------------
 
 CASE("the list");
 
-TEST(tells_each_change_once)
+TEST(each_change_in_the_member_list_is_reported_once)
 {
     struct host a;
     prepare_fake(&a);
@@ -412,27 +426,27 @@ TEST(tells_each_change_once)
     open_fake(&a);
     await_list(1);
     list_again();
-    assert_told(&a, "+c {\"n\":2}\n+b {\"n\":1}\n");
+    assert_notified(&a, "+c {\"n\":2}\n+b {\"n\":1}\n");
     a.peers[0] = '\0';
     fake.tags[0].text = "{\"n\":3}";
     list_again();
-    assert_told(&a, "+b {\"n\":3}\n");
+    assert_notified(&a, "+b {\"n\":3}\n");
     a.peers[0] = '\0';
     fake.tags[1].agent = NULL;
     list_again();
     list_again();
-    assert_told(&a, "-c \n");
+    assert_notified(&a, "-c \n");
     stop_fake(&a);
 }
 
-// The farewell is that of an earlier process.
+// The farewell names an earlier process of b, so it does not shorten the wait.
 TEST(tag_that_vanishes_from_a_living_agent_is_gone_after_a_wait)
 {
     struct host a;
     prepare_fake(&a);
     set_tag(0, "first", "actor/@/b", MARKED "\"incarnation\":7}");
     open_fake(&a);
-    assert_told(&a, "+b {\"incarnation\":7}\n");
+    assert_notified(&a, "+b {\"incarnation\":7}\n");
     set_tag(0, "first", "actor/@left/b", "6");
     list_again();
     hosts_run_for(RESTORE_MS / 2);
@@ -447,17 +461,17 @@ TEST(tag_that_vanishes_is_gone_with_its_agent)
     prepare_fake(&a);
     set_tag(0, "first", "actor/@/b", MARKED "\"incarnation\":7}");
     open_fake(&a);
-    assert_told(&a, "+b {\"incarnation\":7}\n");
+    assert_notified(&a, "+b {\"incarnation\":7}\n");
     set_tag(0, "first", "role", "web");
     list_again();
     set_tag(0, "second", "role", "web");
     list_again();
-    assert_told(&a, "+b {\"incarnation\":7}\n-b \n");
+    assert_notified(&a, "+b {\"incarnation\":7}\n-b \n");
     stop_fake(&a);
 }
 
-// As when a node was started again elsewhere, and its tag was left behind.
-TEST(who_has_two_agents_is_gone_with_the_last)
+// This happens when a node restarts on another host, and its old tag stays behind.
+TEST(node_with_tags_on_two_agents_is_gone_only_when_both_are)
 {
     struct host a;
     prepare_fake(&a);
@@ -465,18 +479,18 @@ TEST(who_has_two_agents_is_gone_with_the_last)
     set_tag(1, "second", "actor/@/b", "{\"n\":2}");
     open_fake(&a);
     await_list(1);
-    RUN_UNTIL(a.peers[0] != '\0', TOLD_MS);
+    RUN_UNTIL(a.peers[0] != '\0', NOTIFY_MS);
     a.peers[0] = '\0';
     fake.tags[1].agent = NULL;
     list_again();
-    assert_told(&a, "+b {\"n\":1}\n");
+    assert_notified(&a, "+b {\"n\":1}\n");
     fake.tags[0].agent = NULL;
     list_again();
-    assert_told(&a, "+b {\"n\":1}\n-b \n");
+    assert_notified(&a, "+b {\"n\":1}\n-b \n");
     stop_fake(&a);
 }
 
-TEST(passes_over_tags_that_are_none_of_these)
+TEST(foreign_invalid_and_own_tags_are_ignored)
 {
     struct host a;
     static char long_text[ABOUT_MAX + 2], long_key[128] = "actor/@/";
@@ -494,19 +508,19 @@ TEST(passes_over_tags_that_are_none_of_these)
     set_tag(8, "agent", "actor/@/c", "");
     open_fake(&a);
     await_list(1);
-    assert_told(&a, "+c \n");
+    assert_notified(&a, "+c \n");
     stop_fake(&a);
 }
 
-static int told; // lines of one host
+static int notifications;
 
-static void count_told(struct host *host)
+static void count_notification(struct host *host)
 {
     host->peers[0] = '\0';
-    told++;
+    notifications++;
 }
 
-TEST(keeps_so_many_and_no_more)
+TEST(at_most_1024_peers_are_tracked)
 {
     enum { TAGS = FAKE_TAGS_MAX - 1 };
     static char keys[TAGS][16];
@@ -516,30 +530,30 @@ TEST(keeps_so_many_and_no_more)
         snprintf(keys[i], sizeof keys[i], "actor/@/n%d", i);
         set_tag(i, "agent", keys[i], "{}");
     }
-    a.in_peer = count_told;
+    a.in_peer = count_notification;
     host_open(&a);
-    RUN_UNTIL(told == SEEN_MAX, TOLD_MS);
+    RUN_UNTIL(notifications == SEEN_MAX, NOTIFY_MS);
     list_again();
-    ck_assert_int_eq(told, SEEN_MAX);
+    ck_assert_int_eq(notifications, SEEN_MAX);
     fake.tags[0].agent = NULL;
     list_again();
-    RUN_UNTIL(told >= 2 * SEEN_MAX, TOLD_MS);
-    ck_assert_int_eq(told, 2 * SEEN_MAX);
+    RUN_UNTIL(notifications >= 2 * SEEN_MAX, NOTIFY_MS);
+    ck_assert_int_eq(notifications, 2 * SEEN_MAX);
     stop_fake(&a);
 }
 
-static void close_it(struct host *host)
+static void close_orderly(struct host *host)
 {
     host_close(host, true);
 }
 
-TEST(may_be_closed_while_it_tells)
+TEST(close_inside_peer_callback_ends_the_notifications)
 {
     struct host a;
     prepare_fake(&a);
     set_tag(0, "agent", "actor/@/b", "{}");
     set_tag(1, "agent", "actor/@/c", "{}");
-    a.in_peer = close_it;
+    a.in_peer = close_orderly;
     host_open(&a);
     announce(&a, "{}");
     RUN_UNTIL(a.closeds == 1, SOON_MS);
@@ -558,7 +572,8 @@ static void note_farewell(void *context, const char *name, uint64_t incarnation)
     snprintf(host->peers + used, sizeof host->peers - used, "left %s %d\n", name, (int)incarnation);
 }
 
-// The second run has it only in the event, as when the node's agent has stopped too.
+// In the second run, only the membership event has the farewell, as when the node's agent has
+// stopped too.
 TEST(farewell_precedes_the_end_of_presence, .loops = 2)
 {
     static const struct fake_tag farewell = {"first", "actor/@left/b", "7"};
@@ -567,10 +582,10 @@ TEST(farewell_precedes_the_end_of_presence, .loops = 2)
     set_tag(0, "first", "actor/@/b", MARKED "\"incarnation\":7}");
     open_fake(&a);
     transport_serf_watch_farewells(a.transport, note_farewell);
-    assert_told(&a, "+b {\"incarnation\":7}\n");
+    assert_notified(&a, "+b {\"incarnation\":7}\n");
     fake.tags[0] = _i == 0 ? farewell : (struct fake_tag){0};
-    fake_agent_tell(&fake, _i == 0 ? NULL : &farewell);
-    assert_told(&a, "+b {\"incarnation\":7}\nleft b 7\n-b \n");
+    fake_agent_send_member_event(&fake, _i == 0 ? NULL : &farewell);
+    assert_notified(&a, "+b {\"incarnation\":7}\nleft b 7\n-b \n");
     stop_fake(&a);
 }
 
@@ -580,7 +595,7 @@ static void close_at_farewell(void *context, const char *name, uint64_t incarnat
     host_close(context, false);
 }
 
-TEST(may_be_closed_at_a_farewell, .loops = 2)
+TEST(close_inside_farewell_callback_ends_the_notifications, .loops = 2)
 {
     struct host a;
     start_fake(&a);
@@ -588,7 +603,7 @@ TEST(may_be_closed_at_a_farewell, .loops = 2)
     transport_serf_watch_farewells(a.transport, close_at_farewell);
     set_tag(0, "first", "actor/@left/b", "7");
     set_tag(1, "first", "actor/@left/c", "8");
-    fake_agent_tell(&fake, _i == 0 ? NULL : &fake.tags[0]);
+    fake_agent_send_member_event(&fake, _i == 0 ? NULL : &fake.tags[0]);
     RUN_UNTIL(a.closeds == 1, SOON_MS);
     ck_assert_str_eq(a.peers, "left b 7\n");
     stop_fake(&a);
@@ -605,17 +620,18 @@ TEST(deletes_excess_farewells_of_its_own_agent)
         set_tag(i + 1, FAKE_AGENT_NAME, keys[i], "7");
     }
     open_fake(&a);
-    RUN_UNTIL(fake.set[0] != '\0', SOON_MS);
+    RUN_UNTIL(fake.tag_changes[0] != '\0', SOON_MS);
     list_again();
-    ck_assert_str_eq(fake.set, "-actor/@left/b\n");
+    ck_assert_str_eq(fake.tag_changes, "-actor/@left/b\n");
     stop_fake(&a);
 }
 
-// --- Agents that are of no use for this --------------------------------------------------------
+// --- Agents that refuse presence requests or send invalid input --------------------------------
 
 CASE("of no use");
 
-static void expect_loss(struct host *host, const char *reason)
+// Waits until a failure of the connection for presence is logged. The link must stay up.
+static void expect_presence_failure(struct host *host, const char *reason)
 {
     char line[256];
     snprintf(line, sizeof line, "cannot list peers or announce this node: %s\n", reason);
@@ -623,19 +639,18 @@ static void expect_loss(struct host *host, const char *reason)
     ck_assert_int_eq(host->downs, 0);
 }
 
-// Beacons go on, and it tries again.
-TEST(goes_on_without_a_list)
+TEST(refused_member_list_is_retried_while_packets_still_arrive)
 {
     struct host a;
     static const char reason[] =
         "the Serf agent refuses a standard RPC request (\"Unsupported command\")";
     prepare_fake(&a);
     fake.refused = "members-filtered";
-    fake.words = "Unsupported command";
+    fake.error_text = "Unsupported command";
     host_open(&a);
     host_join(&a, "g");
     RUN_UNTIL(a.is_up, SOON_MS);
-    expect_loss(&a, reason);
+    expect_presence_failure(&a, reason);
     fake_agent_send_event(&fake, "actor.g", 1, "a beacon");
     RUN_UNTIL(a.messages == 1, SOON_MS);
     set_tag(0, "agent", "actor/@/b", "{}");
@@ -645,12 +660,12 @@ TEST(goes_on_without_a_list)
     stop_fake(&a);
 }
 
-TEST(goes_on_without_a_tag)
+TEST(refused_tag_is_logged_once_and_retried)
 {
     struct host a;
     prepare_fake(&a);
     fake.refused = "tags";
-    fake.words = "the file is read-only";
+    fake.error_text = "the file is read-only";
     host_open(&a);
     announce(&a, ABOUT);
     RUN_UNTIL(
@@ -663,15 +678,15 @@ TEST(goes_on_without_a_tag)
     ck_assert_int_eq(a.downs, 0);
     fake.refused = NULL;
     list_again();
-    RUN_UNTIL(contains(fake.set, TAG), 5000);
+    RUN_UNTIL(contains(fake.tag_changes, TAG), 5000);
     stop_fake(&a);
 }
 
-static const struct nonsense {
+static const struct bad_input {
     const char *bytes;
     size_t len;
     const char *reason;
-} nonsense[] = {
+} bad_input[] = {
     {"\xc1", 1, "the Serf agent sent a malformed response"},
     {"\xdd\xff\xff\xff\xff", 5, "the Serf agent sends a message of over 512 KiB"},
     {"\x82\xa5"
@@ -680,18 +695,19 @@ static const struct nonsense {
      13, "the Serf agent sent an unexpected response"},
 };
 
-TEST(leaves_an_agent_that_talks_nonsense, .loops = sizeof nonsense / sizeof *nonsense)
+TEST(invalid_message_restarts_only_the_presence_connection,
+     .loops = sizeof bad_input / sizeof *bad_input)
 {
     struct host a;
     start_fake(&a);
     await_list(1);
-    fake_agent_send_presence(&fake, nonsense[_i].bytes, nonsense[_i].len);
-    expect_loss(&a, nonsense[_i].reason);
+    fake_agent_send_presence(&fake, bad_input[_i].bytes, bad_input[_i].len);
+    expect_presence_failure(&a, bad_input[_i].reason);
     await_list(2);
     stop_fake(&a);
 }
 
-static const struct nonsense no_lists[] = {
+static const struct bad_input bad_lists[] = {
     {"\x80", 1, ""},
     {"\x81\xa7"
      "Members\x80",
@@ -704,16 +720,17 @@ static const struct nonsense no_lists[] = {
      11, ""},
 };
 
-TEST(leaves_an_agent_that_lists_nonsense, .loops = sizeof no_lists / sizeof *no_lists)
+TEST(malformed_member_list_is_logged_and_the_link_stays_up,
+     .loops = sizeof bad_lists / sizeof *bad_lists)
 {
     struct host a;
     start_fake(&a);
     await_list(1);
     fake.ignored = "members-filtered";
     list_again();
-    fake_agent_answer(&fake, no_lists[_i].bytes, no_lists[_i].len);
+    fake_agent_send_list(&fake, bad_lists[_i].bytes, bad_lists[_i].len);
     fake.ignored = NULL;
-    expect_loss(&a, "the Serf agent sent a malformed member list");
+    expect_presence_failure(&a, "the Serf agent sent a malformed member list");
     stop_fake(&a);
 }
 
