@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: MIT
-// The rules of turns: which of two beacons is better (P1), what becomes of the head and the ring
-// (F1 to F6), when a node gives its turn up (Y1), waits (W1), and how long it is pending (W2). All
-// (F1 to F6), when a node gives its turn up (Y1), and waits (W1). All
-// first.
+// Tests what a node does when it receives a beacon or a `hist`: which of two beacons ranks higher
+// (P1), how the ring and its head change (F1 to F6), when the node gives up its own turn (Y1), and
+// how long it must wait before it sends (W1). The labels are rules of doc/protocol/beacons.md.
 //
-// With the default parameters, two beacons may have crossed for 3.1875 after the first one (2.125
-// gap). One that names the other's sender has followed it 1.425 after it (0.95 gap) where hints may
-// tell that a node has gone, as they may here unless a test says otherwise.
+// Each test runs one node, m, and plays all other nodes. script.h explains the transcripts. The
+// ring is m's own copy of the history, and its first node is the head. The second name in a
+// beacon's history is the sender's predecessor, and a beacon without one is lone. A node counts as
+// a Python node, for which rule X1 makes exceptions, until m has received a `vers` from it.
+//
+// The cycle is 10 s and the gap 1.5 s, so a beacon can collide with another for 3.1875 s (2.125
+// gap). Values are 0 unless a test sets them, so the name that sorts first wins. -1 means no value.
 
 #include "harness/test.h"
 #include "script.h"
@@ -30,51 +33,52 @@ static void tear_down(void)
     script_free(s);
 }
 
-// --- Situations to begin with ------------------------------------------------------------------
+// --- Starting situations ------------------------------------------------------------------------
 
-// h took its turn at 2, after k. They are Python nodes, and m is the second in the line: it speaks
-// at 15, if nothing is heard.
-static void follows_h(void)
+// m receives h's beacon at 2 s. All other nodes are Python nodes. m is second in the schedule,
+// after n, and sends its beacon at 15 s if no other arrives.
+static void given_head_h(void)
 {
     join(s, "", hear_ping, 0, "h k m n");
 }
 
-// The same when h's turn stands.
-static void follows_h_at(double now)
+// Like given_head_h(), and then runs until `now`. h holds the turn from 3.5 s.
+static void given_head_h_at(double now)
 {
-    follows_h();
+    given_head_h();
     at(s, now);
     forget(s);
 }
 
-// Listens only.
-static void listens_to_h(void)
+// Like given_head_h(), but m is disabled, so it only receives.
+static void given_disabled_with_head_h(void)
 {
     script_config(s)->enabled = false;
-    follows_h();
+    given_head_h();
 }
 
-// In a group with h and k, which are ours, m spoke at 10.5: pending until 12, tagged until 20.415.
-static void spoke_at_10_5(double now)
+// Runs until `now` in a group in which h and k run actord. m sends its beacon at 10.5 s, is pending
+// until 12 s, and then holds the turn until 20.415 s.
+static void given_own_turn_at(double now)
 {
     join(s, "hk", hear_ping, 0, "h k m");
     at(s, now);
     forget(s);
 }
 
-static void pending(void)
+static void given_pending(void)
 {
-    spoke_at_10_5(11);
+    given_own_turn_at(11);
 }
 
-static void tagged(void)
+static void given_holding(void)
 {
-    spoke_at_10_5(13);
+    given_own_turn_at(13);
 }
 
-// h and k are there, which are ours and cannot lead: tagged since 12 until 20.415, and m spoke
-// again at 18.83.
-static void renewing_beside_others(void)
+// h and k run actord but have no value, so m counts as alone (D2). m holds the turn from 12 s to
+// 20.415 s, and has just sent its next beacon, at 18.83 s.
+static void given_renewing(void)
 {
     join(s, "hk", hear_hist, -1, "k m h");
     hear_ping(s, -1, "h k m");
@@ -82,13 +86,14 @@ static void renewing_beside_others(void)
     expect_line(s, "> ping m h");
 }
 
-// As short as a cycle can be.
-static void short_cycle(void)
+// Sets the shortest cycle that is allowed, 4.5 s.
+static void use_shortest_cycle(void)
 {
     script_config(s)->params.cycle_ns = 3 * script_config(s)->params.gap_ns;
 }
 
-// A beacon. "+x h k": x has said before that it follows h before its time (W2).
+// m receives a beacon. A leading "+", as in "+x h k", means that the sender x first announces with
+// `follows` that it takes over from h early (W2).
 static void hear_beacon(int value, const char *history)
 {
     if (*history == '+') {
@@ -99,7 +104,7 @@ static void hear_beacon(int value, const char *history)
     hear_ping(s, value, history);
 }
 
-// The last slot event until then: who leads, and the ring.
+// Runs until `now`, and returns the latest `slot` event as "HOLDER: RING".
 static const char *slot_at(double now)
 {
     at(s, now);
@@ -112,53 +117,59 @@ static const char *slot_at(double now)
 
 #define ck_slot(now, text) ck_assert_str_eq(slot_at(now), text)
 
-// --- P1: which of two beacons is better --------------------------------------------------------
+// --- P1: ranking two beacons --------------------------------------------------------------------
 
 static const struct {
     const char *history;
     int value;
     const char *other;
     int other_value;
-    bool other_is_better;
-} priorities[] = {
+    bool other_wins;
+} rankings[] = {
+    // The higher value wins.
     {"h k", 5, "x k", 7, true},
-    {"h k", 5, "a k", 3, false}, // the higher value
+    {"h k", 5, "a k", 3, false},
+    // At equal values, the name that sorts first wins.
     {"h k", 5, "a k", 5, true},
-    {"h k", 5, "x k", 5, false}, // the name that sorts first
+    {"h k", 5, "x k", 5, false},
     {"h k", 5, "H k", 5, true},
-    {"h k", 5, "ha k", 5, false}, //
+    {"h k", 5, "ha k", 5, false},
+    // Values compare as numbers, also where the length of their encoding changes.
     {"h k", 23, "x k", 24, true},
-    {"h k", 24, "a k", 23, false}, // by number, not by bytes
+    {"h k", 24, "a k", 23, false},
+    // Any value beats none.
     {"h k", -1, "x k", 0, true},
-    {"h k", 0, "a k", -1, false}, // any value beats none
+    {"h k", 0, "a k", -1, false},
     {"h k", -1, "a k", -1, true},
     {"h k", -1, "x k", -1, false},
-    // one that names others beats one that names nobody
+    // A beacon with a predecessor beats a lone one.
     {"h", 9, "x k", 0, true},
     {"h k", 0, "a", 9, false},
     {"h", 0, "x", 9, true},
     {"h", 9, "a", 0, false},
     {"h", 0, "a", 0, true},
     {"h", 0, "x", 0, false},
+    // Having a value counts for more than having a predecessor.
     {"h k", -1, "x", 0, true},
-    {"h", 0, "a k", -1, false}, // but a value comes first
+    {"h", 0, "a k", -1, false},
 };
 
-// Both are heard by m, which only listens: the other one first, or last.
-static bool other_leads(int i, bool is_first)
+// Delivers the two beacons of row `i` at 2 s and 3 s, and returns whether `other` wins. `is_first`
+// means that `other` arrives first.
+static bool other_becomes_head(int i, bool is_first)
 {
-    const char *other = priorities[i].other;
+    const char *other = rankings[i].other;
     for (int turn = 0; turn < 2; turn++) {
         bool is_other = is_first == (turn == 0);
         at(s, 2 + turn);
-        hear_ping(s, is_other ? priorities[i].other_value : priorities[i].value,
-                  is_other ? other : priorities[i].history);
+        hear_ping(s, is_other ? rankings[i].other_value : rankings[i].value,
+                  is_other ? other : rankings[i].history);
     }
     const char *head = strchr(slot_at(4.5), ':') + 2;
     return strncmp(head, other, strcspn(other, " ")) == 0;
 }
 
-static void listen(void)
+static void given_disabled_and_connected(void)
 {
     script_config(s)->enabled = false;
     at(s, 1);
@@ -166,34 +177,34 @@ static void listen(void)
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
-CASE("P1: which of two beacons is better");
+CASE("P1: ranking two beacons");
 
-// All who hear both agree: in either order.
-TEST(p1_of_two_beacons_that_have_crossed_the_better_one_stands, .loops = 2 * COUNT(priorities))
+// Each row runs in both orders of arrival, because all receivers must choose the same winner.
+TEST(p1_higher_ranking_beacon_wins_in_either_order, .loops = 2 * COUNT(rankings))
 {
-    listen();
-    for (const char *ours = "hxak"; *ours != '\0'; ours++) {
-        hear_vers(s, (char[]){*ours, '\0'}, 5);
+    given_disabled_and_connected();
+    for (const char *actord = "hxak"; *actord != '\0'; actord++) {
+        hear_vers(s, (char[]){*actord, '\0'}, 5);
     }
-    ck_assert_int_eq(other_leads(_i / 2, _i & 1), priorities[_i / 2].other_is_better);
+    ck_assert_int_eq(other_becomes_head(_i / 2, _i & 1), rankings[_i / 2].other_wins);
 }
 
-CASE("X1: a Python node that knew nobody");
+CASE("X1: collisions with Python nodes");
 
-// Python nodes look at value and name alone.
-TEST(x1_a_python_node_that_names_nobody_is_no_worse_for_that, .loops = 2 * COUNT(priorities))
+// Python nodes rank beacons only by value and name, so m must do the same.
+TEST(x1_lone_beacon_of_a_python_node_ranks_by_value_and_name, .loops = 2 * COUNT(rankings))
 {
-    int value = priorities[_i / 2].value, other_value = priorities[_i / 2].other_value;
-    bool is_better = value == other_value ? priorities[_i / 2].other[0] < 'h' : value < other_value;
-    listen();
-    ck_assert_int_eq(other_leads(_i / 2, _i & 1), is_better);
+    int value = rankings[_i / 2].value, other_value = rankings[_i / 2].other_value;
+    bool should_win = value == other_value ? rankings[_i / 2].other[0] < 'h' : value < other_value;
+    given_disabled_and_connected();
+    ck_assert_int_eq(other_becomes_head(_i / 2, _i & 1), should_win);
 }
 
-CASE("P1: which of two beacons is better");
+CASE("P1: ranking two beacons");
 
-TEST(p1_a_head_that_has_said_since_that_it_cannot_lead_has_no_value, .loops = 2)
+TEST(p1_head_that_is_no_longer_ready_ranks_as_having_no_value, .loops = 2)
 {
-    script_config(s)->takeover = TAKEOVER_SLOT; // else it hands over
+    script_config(s)->takeover = TAKEOVER_SLOT; // otherwise h's turn would end early (H2)
     script_config(s)->enabled = false;
     join(s, "h", hear_ping, 9, "h k m n");
     if (_i == 1) {
@@ -203,10 +214,10 @@ TEST(p1_a_head_that_has_said_since_that_it_cannot_lead_has_no_value, .loops = 2)
     ck_slot(3.5, _i == 1 ? "x: x k m n" : "h: h k m n");
 }
 
-TEST(p1_neither_have_i, .loops = 2)
+TEST(p1_pending_node_loses_after_its_value_is_removed, .loops = 2)
 {
     script_value(s, 9);
-    pending();
+    given_pending();
     if (_i == 1) {
         set_value(s, -1);
     }
@@ -214,10 +225,10 @@ TEST(p1_neither_have_i, .loops = 2)
     ck_slot(12.5, _i == 1 ? "x: x h k m" : "m: m h k");
 }
 
-TEST(p1_what_my_beacon_said_counts_and_not_my_value_since)
+TEST(p1_own_beacon_ranks_by_the_value_that_was_sent)
 {
     script_value(s, 5);
-    pending();
+    given_pending();
     set_value(s, 1);
     hear_ping(s, 3, "a h k");
     expect(s, "11.000   F2: a\n"
@@ -225,45 +236,47 @@ TEST(p1_what_my_beacon_said_counts_and_not_my_value_since)
     ck_assert_int_eq(sent_value(s), 5);
 }
 
-// The packet has room for m's own name alone. A hist carries a ring that no beacon may have named.
+// m's beacon is lone, because its packets have room for only one name. It therefore loses against
+// x's beacon. A `hist` does not show whether x's beacon was lone, so m wins against that by its
+// name.
 static const struct {
     hear_turn *hear;
-    const char *decided;
+    const char *rule_line;
 } against_lone[] = {{hear_ping, "11.000   F2: x\n"}, {hear_hist, ""}};
 
-TEST(p1_a_hist_is_compared_without_the_lone_part, .loops = COUNT(against_lone))
+TEST(p1_hist_is_ranked_without_regard_to_lone_beacons, .loops = COUNT(against_lone))
 {
     script_config(s)->packet_max = 1;
-    pending();
+    given_pending();
     against_lone[_i].hear(s, 0, "x h");
-    expect(s, against_lone[_i].decided);
+    expect(s, against_lone[_i].rule_line);
     at(s, 12);
     ck_assert_int_eq(is_tagged(s), _i == 1);
 }
 
-// --- F1: who speaks last is the head -----------------------------------------------------------
+// --- F1: the last sender is the head ------------------------------------------------------------
 
-CASE("F1: who speaks last is the head");
+CASE("F1: the last sender is the head");
 
 static const struct {
     double at;
-    const char *history, *decided, *slot;
-} next[] = {
+    const char *history, *rule_line, *slot;
+} next_turns[] = {
     {9, "n h", "  F1: n", "n: n h k m"},
     {14, "n h", "  F1: n", "n: n h k m"},
-    {9, "x h", "  F1: x", "x: x h k m n full"}, // a newcomer
-    {9, "k h", "  F1: k", "k: k h m"}, // one that was not the last drops one more from the end
+    {9, "x h", "  F1: x", "x: x h k m n full"}, // x is new on the ring
+    {9, "k h", "  F1: k", "k: k h m"},          // k was not last, so the last node is dropped
 };
 
-TEST(f1_a_node_that_follows_the_head_goes_to_the_front, .loops = COUNT(next))
+TEST(f1_sender_of_the_next_beacon_moves_to_the_front, .loops = COUNT(next_turns))
 {
-    follows_h_at(next[_i].at);
-    hear_ping(s, 0, next[_i].history);
-    expect_line(s, next[_i].decided);
-    ck_slot(next[_i].at + 1.5, next[_i].slot);
+    given_head_h_at(next_turns[_i].at);
+    hear_ping(s, 0, next_turns[_i].history);
+    expect_line(s, next_turns[_i].rule_line);
+    ck_slot(next_turns[_i].at + 1.5, next_turns[_i].slot);
 }
 
-TEST(f1_a_newcomer_pushes_the_last_one_off_a_full_ring)
+TEST(f1_newcomer_pushes_the_last_node_off_a_full_ring)
 {
     join(s, "", hear_ping, 0, "h k m n o");
     at(s, 12);
@@ -271,9 +284,9 @@ TEST(f1_a_newcomer_pushes_the_last_one_off_a_full_ring)
     ck_slot(13.5, "x: x h k m n full");
 }
 
-TEST(f1_the_turn_of_another_is_reported_when_it_stands)
+TEST(f1_turn_of_another_node_is_reported_after_its_pending_gap)
 {
-    follows_h_at(12);
+    given_head_h_at(12);
     hear_ping(s, 0, "n h k m");
     at(s, 26);
     expect(s, "12.000   F1: n\n"
@@ -284,47 +297,51 @@ TEST(f1_the_turn_of_another_is_reported_when_it_stands)
               "23.500 slot m: m n h k\n");
 }
 
-// A beacon without a value. m only listens.
+// A beacon without a value arrives at a disabled m. It replaces the head h in only three cases.
 static const struct {
     int head_value;
     double at;
-    const char *history, *decided, *slot;
+    const char *history, *rule_line, *slot;
 } valueless[] = {
-    {0, 9, "n h", "  F1: n", "-: n h k m"}, // it names the head,
+    // The beacon names the head as predecessor, and does not collide with the head's.
+    {0, 9, "n h", "  F1: n", "-: n h k m"},
     {0, 9, "n k h", "  F1: n", "h: h k m n"},
     {0, 9, "x y", "  F1: x", "h: h k m n"},
     {0, 2.5, "n h", "  F2: n", "h: h k m n"},
-    {-1, 9, "n k h", "  F1: n", "-: n k h m"}, // or the head has no value,
+    // The head has no value either.
+    {-1, 9, "n k h", "  F1: n", "-: n k h m"},
     {-1, 9, "x y", "  F3: x", "-: x y h k m full"},
-    {0, 15.75, "n k h", "  F1: n", "h: h k m n"}, // or is silent for cycle + 2.5 gap
+    // The head's beacon is more than cycle + 2.5 gap old.
+    {0, 15.75, "n k h", "  F1: n", "h: h k m n"},
     {0, 15.751, "n k h", "  F1: n", "-: n k h m"},
     {0, 15.751, "x y", "  F3: x", "-: x y h k m full"},
 };
 
-TEST(f1_a_node_without_a_value_follows_the_head_or_a_silent_one, .loops = COUNT(valueless))
+TEST(f1_beacon_without_a_value_replaces_the_head_only_in_three_cases, .loops = COUNT(valueless))
 {
     script_config(s)->enabled = false;
     join(s, "", hear_ping, valueless[_i].head_value, "h k m n");
     at(s, valueless[_i].at);
     ck_assert_int_eq(slot_at(valueless[_i].at)[0] == '\0', valueless[_i].at < 3.5);
     hear_ping(s, -1, valueless[_i].history);
-    expect_line(s, valueless[_i].decided);
+    expect_line(s, valueless[_i].rule_line);
     ck_slot(valueless[_i].at + 1.5, valueless[_i].slot);
 }
 
-TEST(f1_a_node_without_a_value_is_no_island)
+TEST(f1_ignored_beacon_without_a_value_causes_no_recover)
 {
-    follows_h_at(9);
+    given_head_h_at(9);
     hear_ping(s, -1, "x y");
     at(s, 10);
     expect(s, "9.000   F1: x\n");
 }
 
-// A node without a value takes no turn from a node that is pending, or tagged (Y1).
+// A beacon without a value arrives while m is pending or holding. It does not end m's turn (Y1). In
+// the third row, the `follows` before the beacon does that (W2).
 static const struct {
     double at;
     const char *history, *transcript;
-} valueless_beside_me[] = {
+} valueless_during_own_turn[] = {
     {11.999, "h m k",
      "11.999   F1: h\n"
      "12.000 tag slot=2 until=20.415\n"
@@ -336,61 +353,64 @@ static const struct {
     {13.688, "h m k", "13.688   F1: h\n15.188 slot -: h m\n20.415 untag end\n"},
 };
 
-TEST(f1_a_node_without_a_value_takes_no_turn_from_me, .loops = COUNT(valueless_beside_me))
+TEST(f1_beacon_without_a_value_does_not_end_own_turn, .loops = COUNT(valueless_during_own_turn))
 {
-    spoke_at_10_5(valueless_beside_me[_i].at);
-    hear_beacon(-1, valueless_beside_me[_i].history);
+    given_own_turn_at(valueless_during_own_turn[_i].at);
+    hear_beacon(-1, valueless_during_own_turn[_i].history);
     at(s, 20.415);
-    expect(s, valueless_beside_me[_i].transcript);
+    expect(s, valueless_during_own_turn[_i].transcript);
 }
 
-// --- F2: two beacons have crossed --------------------------------------------------------------
+// --- F2: collisions -----------------------------------------------------------------------------
 
-CASE("F2: two beacons have crossed");
+CASE("F2: collisions");
 
-// m only listens.
+// A disabled m has received h's beacon at 2 s. A second beacon can collide with that until 5.1875
+// s.
 static const struct {
-    bool is_short;
+    bool has_short_cycle;
     double at;
-    const char *history, *decided, *slot;
-} crossed[] = {
+    const char *history, *rule_line, *slot;
+} collisions[] = {
     {false, 2, "x k m n", "  F2: x", "h: h k m n"},
     {false, 5.187, "x k m n", "  F2: x", "h: h k m n"},
-    {false, 5.187, "a k m n", "  F2: a", "a: a k m n"}, // after the ring before h's turn
+    {false, 5.187, "a k m n", "  F2: a", "a: a k m n"}, // a wins, and h's turn is undone
     {false, 5.187, "a k z", "  F2: a", "a: a k m n"},
-    {false, 5.187, "a", "  F2: a", "a: a k m n"}, // a Python node, as far as m knows
+    {false, 5.187, "a", "  F2: a", "a: a k m n"}, // a counts as a Python node (X1)
     {false, 5.187, "x", "  F2: x", "h: h k m n"},
-    {false, 3.499, "k x", "  F2: k", "h: h k m n"}, // the one before h
+    {false, 3.499, "k x", "  F2: k", "h: h k m n"}, // k is h's predecessor
     {false, 5.187, "b x", "  F2: b", "b: b x k m n full"},
+    // These beacons are too late to collide, and begin the next turn.
     {false, 5.188, "x k m n", "  F1: x", "x: x k m n h full"},
     {false, 5.188, "a k m n", "  F1: a", "a: a k m n h full"},
-    // it names h as the one before
+    // A beacon that names h as predecessor also collides, unless its sender has sent `follows`, or
+    // it arrives at least cycle - 2 gap after h's.
     {false, 3.425, "+x h", "  F1: x", "x: x h k m n full"},
     {false, 3.425, "+x k h", "  F2: x", "h: h k m n"},
     {false, 5.187, "x h", "  F2: x", "h: h k m n"},
     {false, 5.187, "a h", "  F2: a", "a: a h k m n full"},
     {false, 5.188, "x h", "  F1: x", "x: x h k m n full"},
-    {true, 3.499, "x h", "  F2: x", "h: h k m n"}, // cycle - 2 gap
+    {true, 3.499, "x h", "  F2: x", "h: h k m n"},
     {true, 3.5, "x h", "  F1: x", "x: x h k m n full"},
     {true, 5.187, "x k h", "  F2: x", "h: h k m n"},
 };
 
-TEST(f2_of_two_that_have_crossed_the_worse_one_is_followed_by_nobody, .loops = COUNT(crossed))
+TEST(f2_listener_follows_the_winner_of_a_collision, .loops = COUNT(collisions))
 {
-    if (crossed[_i].is_short) {
-        short_cycle();
+    if (collisions[_i].has_short_cycle) {
+        use_shortest_cycle();
     }
-    listens_to_h();
-    slot_at(crossed[_i].at);
-    hear_beacon(0, crossed[_i].history);
-    expect_line(s, crossed[_i].decided);
-    ck_slot(crossed[_i].at + 1.5, crossed[_i].slot);
+    given_disabled_with_head_h();
+    slot_at(collisions[_i].at);
+    hear_beacon(0, collisions[_i].history);
+    expect_line(s, collisions[_i].rule_line);
+    ck_slot(collisions[_i].at + 1.5, collisions[_i].slot);
 }
 
-// x has followed the turn before.
-TEST(f2_who_follows_a_turn_has_crossed_the_next_one)
+// x announces that it follows h, but h begins another turn before x's beacon arrives.
+TEST(f2_follows_does_not_prevent_a_collision_with_a_later_turn)
 {
-    listens_to_h();
+    given_disabled_with_head_h();
     hear_follows(s, "x", "h");
     slot_at(4);
     hear_ping(s, 1, "h k m n");
@@ -398,36 +418,37 @@ TEST(f2_who_follows_a_turn_has_crossed_the_next_one)
     expect_line(s, "  F2: x");
 }
 
-CASE("X1: a Python node that knew nobody");
+CASE("X1: collisions with Python nodes");
 
-// h has followed k. A Python node k that speaks again, once it has read h's beacon, held another to
-// be the head.
+// k is h's predecessor. If k is a Python node, and sends a beacon that is not lone a gap or more
+// after h's, it has read h's beacon and rejected it. k would not yield, so m follows k.
 static const struct {
     double at;
-    const char *ours, *history, *slot;
-} refusals[] = {
+    const char *actord, *history, *slot;
+} repeated_beacons[] = {
     {3.499, "h", "k x", "h: h k m n"}, {3.5, "h", "k x", "k: k x h m n full"},
     {3.5, "hk", "k x", "h: h k m n"},  {3.5, "h", "n x", "h: h k m n"},
     {5.187, "h", "k", "h: h k m n"},
 };
 
-TEST(x1_a_python_node_that_refuses_the_head_is_followed, .loops = COUNT(refusals))
+TEST(x1_python_predecessor_that_rejects_the_head_takes_the_next_turn,
+     .loops = COUNT(repeated_beacons))
 {
     script_config(s)->enabled = false;
-    follows_h();
-    for (const char *ours = refusals[_i].ours; *ours != '\0'; ours++) {
-        hear_vers(s, (char[]){*ours, '\0'}, 5);
+    given_head_h();
+    for (const char *actord = repeated_beacons[_i].actord; *actord != '\0'; actord++) {
+        hear_vers(s, (char[]){*actord, '\0'}, 5);
     }
-    slot_at(refusals[_i].at);
-    hear_ping(s, 0, refusals[_i].history);
-    ck_slot(refusals[_i].at + 1.5, refusals[_i].slot);
+    slot_at(repeated_beacons[_i].at);
+    hear_ping(s, 0, repeated_beacons[_i].history);
+    ck_slot(repeated_beacons[_i].at + 1.5, repeated_beacons[_i].slot);
 }
 
-CASE("F2: two beacons have crossed");
+CASE("F2: collisions");
 
-TEST(f2_is_no_new_slot_but_a_turn_begins_anew)
+TEST(f2_winner_of_a_collision_restarts_the_timers_in_the_same_slot)
 {
-    follows_h_at(4);
+    given_head_h_at(4);
     hear_ping(s, 0, "a k m n");
     at(s, 19);
     expect(s, "4.000   F2: a\n"
@@ -438,15 +459,15 @@ TEST(f2_is_no_new_slot_but_a_turn_begins_anew)
               "18.500 slot m: m a k\n");
 }
 
-TEST(f2_a_head_that_was_beaten_is_on_no_ring)
+TEST(f2_losers_of_collisions_do_not_stay_on_the_ring)
 {
-    follows_h_at(4);
+    given_head_h_at(4);
     hear_ping(s, 0, "f k");
     hear_ping(s, 0, "b k");
     ck_slot(5.5, "b: b k m n");
 }
 
-TEST(f2_two_that_knew_nobody)
+TEST(f2_name_decides_a_collision_of_lone_beacons)
 {
     join(s, "", hear_ping, 0, "h");
     hear_ping(s, 0, "x");
@@ -458,109 +479,108 @@ TEST(f2_two_that_knew_nobody)
               "3.500 slot a: a\n");
 }
 
-// h was alone, goes on, and another has followed its turn before: whichever is heard first.
+// h has been alone, and sends its next beacon at about the same time as a node that follows it. The
+// first of the two beacons arrives at 10 s, and the second at 10.5 s.
 static const struct {
-    const char *first, *second, *decided, *slot;
-} orders[] = {
-    {"h", "a h", "  F2: a", "a: a h"}, // it names others
+    const char *first, *second, *rule_line, *slot;
+} renewal_collisions[] = {
+    {"h", "a h", "  F2: a", "a: a h"}, // only a's beacon has a predecessor
     {"a h", "h", "  F2: h", "a: a h"}, {"h", "x h", "  F2: x", "x: x h"},
-    {"x h", "h", "  F2: h", "h: h"}, // to a Python node the name alone counts
+    {"x h", "h", "  F2: h", "h: h"}, // X1: h is a lone Python node, so the name decides
     {"h m", "x h", "  F2: x", "h: h"},
 };
 
-TEST(f2_the_head_that_goes_on_may_have_crossed_as_well, .loops = COUNT(orders))
+TEST(f2_next_beacon_of_the_head_can_collide, .loops = COUNT(renewal_collisions))
 {
     script_config(s)->enabled = false;
     join(s, "", hear_ping, 0, "h");
     at(s, 10);
-    hear_ping(s, 0, orders[_i].first);
+    hear_ping(s, 0, renewal_collisions[_i].first);
     at(s, 10.5);
-    hear_ping(s, 0, orders[_i].second);
-    expect_line(s, orders[_i].decided);
-    ck_slot(12, orders[_i].slot);
+    hear_ping(s, 0, renewal_collisions[_i].second);
+    expect_line(s, renewal_collisions[_i].rule_line);
+    ck_slot(12, renewal_collisions[_i].slot);
 }
 
-static void hear_nothing(void)
+static void do_nothing(void)
 {
 }
 
-static void lose_h(void)
+static void report_h_gone(void)
 {
     gone(s, "h");
 }
 
-static void lose_h_for_a_while(void)
+static void report_h_gone_and_back(void)
 {
     gone(s, "h");
     here(s, "h", 0);
 }
 
-static void hear_that_h_gives_up(void)
+static void h_hands_over(void)
 {
     hear_heir(s, "h", "n");
 }
 
-static void hear_that_h_cannot_lead(void)
+static void h_becomes_unready(void)
 {
     hear_vers(s, "h", 5);
     hear_unready(s, "h");
 }
 
 static const struct {
-    void (*happens)(void);
-    const char *decided;
-} handed_over[] = {
-    {hear_nothing, "  F2: n"},
-    {lose_h, "  F1: n"},
-    {lose_h_for_a_while, "  F2: n"},
-    {hear_that_h_gives_up, "  F1: n"},
-    {hear_that_h_cannot_lead, "  F1: n"},
+    void (*action)(void);
+    const char *rule_line;
+} early_ends[] = {
+    {do_nothing, "  F2: n"},   {report_h_gone, "  F1: n"},     {report_h_gone_and_back, "  F2: n"},
+    {h_hands_over, "  F1: n"}, {h_becomes_unready, "  F1: n"},
 };
 
-TEST(f2_nobody_crosses_a_head_that_hands_over, .loops = COUNT(handed_over))
+TEST(f2_beacon_does_not_collide_with_a_turn_that_ended_early, .loops = COUNT(early_ends))
 {
-    listens_to_h();
-    handed_over[_i].happens();
+    given_disabled_with_head_h();
+    early_ends[_i].action();
     hear_ping(s, 0, "n h");
-    expect_line(s, handed_over[_i].decided);
+    expect_line(s, early_ends[_i].rule_line);
 }
 
-TEST(f2_nobody_crosses_a_head_that_a_hist_told_of, .loops = 2)
+TEST(f2_beacon_does_not_collide_with_a_head_known_only_from_a_hist, .loops = 2)
 {
     join(s, "", hear_hist, 0, "h k m n");
     at(s, 2.5);
     if (_i == 1) {
-        hear_ping(s, 0, "h k m n"); // F4: the hist overtook it
+        hear_ping(s, 0, "h k m n"); // F4: the `hist` has overtaken this beacon
     }
     hear_ping(s, 0, "n h");
     expect_line(s, _i == 1 ? "  F2: n" : "  F1: n");
 }
 
-// J4: n's beacon waited to be read, nobody knows for how long; or it came when m was awake. A timer
-// of 3.5 was late.
+// m is frozen until `until`, so its timer for 3.5 s is late, which starts a pause (J4). m reads the
+// beacons of n and x at `at`. During the pause, n's beacon may have been queued for any length of
+// time, so x's does not count as colliding with it. A long delay causes a pause of one gap.
 static const struct {
     double until, at;
-    const char *decided;
-} awake[] = {
+    const char *rule_line;
+} late_reads[] = {
     {13, 13, "  F1: x"},      {13, 14.499, "  F1: x"}, {13, 14.5, "  F2: x"},
-    {3.7, 3.849, "  F1: x"},  {3.7, 3.85, "  F2: x"}, // gap/10
-    {3.58, 3.581, "  F2: x"},                         // by less than slack
+    {3.7, 3.849, "  F1: x"},  {3.7, 3.85, "  F2: x"}, // a short delay: a pause of gap/10
+    {3.58, 3.581, "  F2: x"},                         // a delay within the slack: no pause
 };
 
-TEST(f2_nobody_crosses_what_was_read_late, .loops = COUNT(awake))
+TEST(f2_beacon_does_not_collide_with_one_that_was_read_late, .loops = COUNT(late_reads))
 {
     join(s, "", hear_hist, 0, "h k m n");
     at(s, 3);
-    sleep_until(s, awake[_i].until);
+    sleep_until(s, late_reads[_i].until);
     timer(s);
-    at(s, awake[_i].at);
+    at(s, late_reads[_i].at);
     hear_ping(s, 0, "n h k m");
     forget(s);
     hear_ping(s, 0, "x n h k");
-    expect_line(s, awake[_i].decided);
+    expect_line(s, late_reads[_i].rule_line);
 }
 
-TEST(f2_but_one_that_names_nobody_crosses_it)
+TEST(f2_lone_beacon_collides_even_with_one_that_was_read_late)
 {
     join(s, "", hear_hist, 0, "h k m n");
     at(s, 3);
@@ -571,35 +591,38 @@ TEST(f2_but_one_that_names_nobody_crosses_it)
     expect_line(s, "  F2: x");
 }
 
-// X1: a Python node that knows nobody is told by the head that it is worse, however late it comes.
+// A Python node starts with a lone beacon, without listening first. If that beacon ranks lower than
+// the head's, it loses a collision at any time in the turn (X1).
 static const struct {
-    bool ours;
+    bool actord; // whether x runs actord
     double at;
-    const char *history, *decided;
+    const char *history, *rule_line;
 } strangers[] = {
     {false, 9, "x", "  F2: x"},
     {false, 9, "x y", "  F3: x"},
     {false, 9, "a", "  F3: a"},
     {true, 9, "x", "  F3: x"},
-    // unless the head is silent for cycle + 2.5 gap
+    // The rule ends when the head has been silent for cycle + 2.5 gap.
     {false, 15.75, "x", "  F2: x"},
     {false, 15.751, "x", "  F3: x"},
 };
 
-TEST(f2_a_python_node_that_names_nobody_is_judged_by_value_and_name, .loops = COUNT(strangers))
+TEST(f2_lone_python_beacon_can_lose_a_collision_late_in_the_turn, .loops = COUNT(strangers))
 {
-    listens_to_h();
-    if (strangers[_i].ours) {
+    given_disabled_with_head_h();
+    if (strangers[_i].actord) {
         hear_vers(s, "x", 5);
     }
     at(s, strangers[_i].at);
     hear_ping(s, 0, strangers[_i].history);
-    expect_line(s, strangers[_i].decided);
+    expect_line(s, strangers[_i].rule_line);
 }
 
-TEST(f2_but_a_copy_that_comes_in_time, .loops = 2)
+// m reads n's beacon late, in a pause that ends at 14.5 s. A duplicate arrives before or at that
+// end.
+TEST(f2_duplicate_after_the_pause_makes_collisions_possible_again, .loops = 2)
 {
-    follows_h_at(3);
+    given_head_h_at(3);
     sleep_until(s, 13);
     timer(s);
     at(s, 14);
@@ -611,10 +634,10 @@ TEST(f2_but_a_copy_that_comes_in_time, .loops = 2)
     expect_line(s, _i == 0 ? "  F1: x" : "  F2: x");
 }
 
-// J5 makes silent, but what is read then is not late.
-TEST(f2_even_after_a_rivals_beacon)
+// A beacon under m's own name stops m from sending for a while (J5), but m still reads promptly.
+TEST(f2_beacons_collide_during_the_pause_for_a_duplicate_name)
 {
-    follows_h_at(9);
+    given_head_h_at(9);
     hear_ping(s, 0, "m q");
     at(s, 10);
     hear_ping(s, 0, "n h k m");
@@ -628,75 +651,76 @@ static void become_disabled(void)
     enable(s, false);
 }
 
-static void lose_the_value(void)
+static void remove_value(void)
 {
     set_value(s, -1);
 }
 
 static const struct {
-    void (*happens)(void);
+    void (*action)(void);
     const char *transcript;
-} undefended[] = {
-    {lose_the_value, "13.000 untag disabled\n"
-                     "13.000 > vers\n" // J2
-                     "13.000   F2: x\n"
-                     "13.000 > hist m h k\n"},
+} unready_heads[] = {
+    {remove_value, "13.000 untag disabled\n"
+                   "13.000 > vers\n" // J2
+                   "13.000   F2: x\n"
+                   "13.000 > hist m h k\n"},
     {become_disabled, "13.000 untag disabled\n"
                       "13.000 > vers\n"
                       "13.000   F2: x\n"},
 };
 
-TEST(f2_a_head_that_is_disabled_does_not_defend_its_turn, .loops = COUNT(undefended))
+TEST(f2_head_sends_a_hist_after_winning_a_collision_unless_disabled, .loops = COUNT(unready_heads))
 {
-    tagged();
-    undefended[_i].happens();
+    given_holding();
+    unready_heads[_i].action();
     hear_ping(s, -1, "x h k");
-    expect(s, undefended[_i].transcript);
+    expect(s, unready_heads[_i].transcript);
 }
 
-// h spoke at 2 and f wins after it; h's beacon comes once more, and is better now, before f's turn
-// stands. The head is told of anyhow, since its value may be another.
+// h sends at 2 s, and f wins a collision with that beacon. While f is pending, h wins the turn back
+// with a higher value. `ping` is reported in any case, because the value may have changed. `slot`
+// is reported only if m has not yet reported this slot with this ring.
 static const struct {
     double f_at, h_at;
     bool slot;
-} told[] = {
-    {4, 5.499, false}, // as at 3.5
-    {3, 3.4, true},    // h's did not stand before
+} repeated_wins[] = {
+    {4, 5.499, false}, // m has reported h's slot at 3.5 s
+    {3, 3.4, true},    // f won before h's slot was reported
 };
 
-TEST(i5_a_slot_is_told_of_once_for_each_ring, .loops = COUNT(told))
+TEST(i5_slot_is_reported_once_for_each_ring, .loops = COUNT(repeated_wins))
 {
-    follows_h();
-    at(s, told[_i].f_at);
+    given_head_h();
+    at(s, repeated_wins[_i].f_at);
     forget(s);
     hear_ping(s, 0, "f k");
-    at(s, told[_i].h_at);
+    at(s, repeated_wins[_i].h_at);
     forget(s);
     hear_ping(s, 9, "h k");
-    at(s, told[_i].h_at + 1.5);
+    at(s, repeated_wins[_i].h_at + 1.5);
     const char *text = transcript(s);
     ck_assert(has_line(text, "  F2: h"));
     ck_assert(has_line(text, "ping h"));
-    ck_assert(has_line(text, "slot h: h k m n") == told[_i].slot);
+    ck_assert(has_line(text, "slot h: h k m n") == repeated_wins[_i].slot);
 }
 
-// --- F3: its history goes before what I know ---------------------------------------------------
+// --- F3: a received history overrides the ring --------------------------------------------------
 
-CASE("F3: its history goes before what I know");
+CASE("F3: a received history overrides the ring");
 
 static const struct {
-    const char *history, *decided, *slot;
+    const char *history, *rule_line, *slot;
 } histories[] = {
-    // all before my head have had turns
+    // The history contains m's head, h. Each node before h has had a turn since.
     {"x y h k", "  F1: x", "x: x y h k m n"},
     {"x n h k", "  F1: x", "x: x n h k m"},
-    {"x m h k", "  F1: x", "x: x m h k"}, // n fell off at m's turn (F1)
+    {"x m h k", "  F1: x", "x: x m h k"}, // n was dropped at m's turn (F1)
     {"x y z h z", "  F1: x", "x: x y z h k m n"},
-    // it knows of nobody
+    // The beacon is lone, so only its sender moves.
     {"x", "  F3: x", "x: x h k m n"},
     {"n", "  F3: n", "n: n h k m"},
-    {"k", "  F1: k", "k: k h m"}, // the one before my head
-    // others: it is the ring, filled up from mine
+    {"k", "  F1: k", "k: k h m"}, // h's predecessor is not from another partition
+    // Any other history becomes the ring, and is filled up from the old ring.
     {"x k z", "  F1: x", "x: x k z h m n"},
     {"k z", "  F1: k", "k: k z h m n"},
     {"x n m", "  F3: x", "x: x n m h k"},
@@ -705,21 +729,21 @@ static const struct {
     {"a b c d e f g o p", "  F3: a", "a: a b c d e f g o full"},
 };
 
-TEST(f3_the_history_goes_before_my_ring, .loops = COUNT(histories))
+TEST(f3_received_history_overrides_the_ring, .loops = COUNT(histories))
 {
     char sender[] = {histories[_i].history[0], '\0'};
     script_config(s)->params.nodes = 8;
-    listens_to_h();
+    given_disabled_with_head_h();
     hear_vers(s, sender, 5);
     at(s, 9);
     hear_ping(s, 0, histories[_i].history);
-    expect_line(s, histories[_i].decided);
+    expect_line(s, histories[_i].rule_line);
     ck_slot(10.5, histories[_i].slot);
 }
 
-TEST(f3_turns_that_were_missed_are_one_slot)
+TEST(f3_missed_turns_count_as_one_slot)
 {
-    follows_h_at(9);
+    given_head_h_at(9);
     hear_ping(s, 0, "x y h k");
     at(s, 26);
     expect(s, "9.000   F1: x\n"
@@ -730,41 +754,42 @@ TEST(f3_turns_that_were_missed_are_one_slot)
               "20.500 slot m: m x y h k full\n");
 }
 
-TEST(f3_after_missed_turns_the_ring_is_the_one_before_the_last)
+TEST(f3_collision_after_missed_turns_undoes_only_the_last_turn)
 {
-    follows_h_at(9);
+    given_head_h_at(9);
     hear_ping(s, 0, "x y h k");
     hear_ping(s, 0, "b y");
     ck_slot(10.5, "b: b y h k m full");
 }
 
-TEST(f3_after_a_history_was_taken_the_ring_is_the_one_behind_its_head)
+TEST(f3_collision_after_an_adopted_history_removes_only_its_head)
 {
-    follows_h_at(9);
+    given_head_h_at(9);
     hear_ping(s, 0, "x y z");
     hear_ping(s, 0, "b y");
     ck_slot(10.5, "b: b y z h k full");
 }
 
-TEST(f3_new_parameters_cut_the_ring)
+TEST(f3_smaller_ring_size_truncates_the_ring)
 {
     struct params few = script_config(s)->params;
     few.version = 1;
     few.nodes = 2;
-    listens_to_h();
+    given_disabled_with_head_h();
     hear_params(s, "k", &few);
     ck_slot(3.5, "h: h k full");
-    hear_ping(s, 0, "a k"); // F2
+    hear_ping(s, 0, "a k"); // a wins a collision (F2)
     ck_slot(5, "a: a k full");
 }
 
-// Two islands have met: neither knew the other's head. The one that stands is h's, or the other.
+// Two partitions have met if a received history has neither m's head h nor its predecessor k. m
+// then reports `recover`, with `replace=1` if the other side's head replaces h.
 static const struct {
     hear_turn *hear;
     double at;
     const char *history, *transcript;
-} islands[] = {
-    // they have crossed
+} partitions[] = {
+    // The beacon collides with h's.
     {hear_ping, 4, "x y z",
      "4.000   F2: x\n"
      "4.000 recover prio=2 replace=0 local: h k m n remote: x y z\n"
@@ -774,10 +799,11 @@ static const struct {
      "4.000   F2: a\n"
      "4.000 recover prio=2 replace=1 local: h k m n remote: a y z\n"
      "4.000 > vers\n"
-     "5.125 > hist h k m n\n" // 1.5 * (1 - 1/4)
+     "5.125 > hist h k m n\n" // the stagger delay at position 2: 1.5 s * (1 - 1/4)
      "5.500 ping a\n"
      "5.500 slot a: a y z k m full\n"
      "14.000 > ping m a y z\n"},
+    // The beacon is too late to collide, and begins the next turn.
     {hear_ping, 9, "x y z",
      "9.000   F3: x\n"
      "9.000 recover prio=2 replace=1 local: h k m n remote: x y z\n"
@@ -785,31 +811,32 @@ static const struct {
      "10.125 > hist h k m n\n"
      "10.500 ping x\n"
      "10.500 slot x: x y z h k full\n"},
-    // a hist changes nothing
+    // A `hist` does not replace the head.
     {hear_hist, 12, "a y z",
      "12.000 recover prio=2 replace=0 local: h k m n remote: a y z\n"
      "12.000 > vers\n"
      "15.000 > ping m h k\n"},
-    // h or k is known there
+    // These histories contain h or k, so they come from m's own partition.
     {hear_ping, 4, "x y k", "4.000   F2: x\n15.000 > ping m h k\n"},
     {hear_hist, 12, "a y z h", "15.000 > ping m h k\n"},
     {hear_hist, 12, "a y k", "15.000 > ping m h k\n"},
     {hear_hist, 12, "k y", "15.000 > ping m h k\n"},
+    // Other names in common make no difference.
     {hear_hist, 12, "n m",
      "12.000 recover prio=2 replace=0 local: h k m n remote: n m\n"
      "12.000 > vers\n"
      "15.000 > ping m h k\n"},
 };
 
-TEST(f3_two_islands_have_met, .loops = COUNT(islands))
+TEST(f3_history_from_another_partition_causes_recover, .loops = COUNT(partitions))
 {
-    follows_h_at(islands[_i].at);
-    islands[_i].hear(s, 0, islands[_i].history);
+    given_head_h_at(partitions[_i].at);
+    partitions[_i].hear(s, 0, partitions[_i].history);
     at(s, 15);
-    expect(s, islands[_i].transcript);
+    expect(s, partitions[_i].transcript);
 }
 
-TEST(f3_the_hist_has_the_value_of_the_head_that_was)
+TEST(f3_hist_after_a_merge_has_the_value_of_the_old_head)
 {
     join(s, "", hear_ping, 5, "h k m n");
     hear_ping(s, 8, "x y z");
@@ -818,7 +845,7 @@ TEST(f3_the_hist_has_the_value_of_the_head_that_was)
     ck_assert_int_eq(sent_value(s), 5);
 }
 
-TEST(f3_a_head_that_cannot_lead_any_longer_had_none)
+TEST(f3_hist_after_a_merge_has_no_value_if_the_old_head_is_not_ready)
 {
     join(s, "hk", hear_ping, 9, "h k m n");
     at(s, 2.5);
@@ -829,18 +856,18 @@ TEST(f3_a_head_that_cannot_lead_any_longer_had_none)
     ck_assert_int_eq(sent_value(s), -1);
 }
 
-// m is not ready, is disabled, or is an outsider.
+// m has no value, is disabled, or is not on the ring.
 static const struct {
     int value;
     bool enabled;
     const char *ring;
-} silent[] = {{-1, true, "h k m n"}, {0, false, "h k m n"}, {0, true, "h k n"}};
+} non_reporters[] = {{-1, true, "h k m n"}, {0, false, "h k m n"}, {0, true, "h k n"}};
 
-TEST(f3_nobody_else_says_so, .loops = COUNT(silent))
+TEST(f3_only_a_ready_node_on_the_ring_reports_recover, .loops = COUNT(non_reporters))
 {
-    script_value(s, silent[_i].value);
-    script_config(s)->enabled = silent[_i].enabled;
-    join(s, "", hear_ping, 0, silent[_i].ring);
+    script_value(s, non_reporters[_i].value);
+    script_config(s)->enabled = non_reporters[_i].enabled;
+    join(s, "", hear_ping, 0, non_reporters[_i].ring);
     at(s, 4);
     forget(s);
     hear_ping(s, 0, "x y z");
@@ -851,8 +878,9 @@ TEST(f3_nobody_else_says_so, .loops = COUNT(silent))
               "4.000   F2: a\n");
 }
 
-// How many strangers are reported that are told of now.
-static int recovers(const char *strangers)
+// Delivers one `hist` for each letter of `strangers`, each from another partition. Returns the
+// number of `recover` events.
+static int count_recover_events(const char *strangers)
 {
     int count = 0;
     forget(s);
@@ -863,39 +891,39 @@ static int recovers(const char *strangers)
     return count;
 }
 
-TEST(f3_a_flood_of_strangers_is_reported_in_part)
+TEST(f3_recover_is_reported_at_most_eight_times_in_a_gap)
 {
-    follows_h_at(4);
-    ck_assert_int_eq(recovers("opqrstuvwxyz"), 8);
+    given_head_h_at(4);
+    ck_assert_int_eq(count_recover_events("opqrstuvwxyz"), 8);
     at(s, 5.499);
-    ck_assert_int_eq(recovers("opq"), 0);
+    ck_assert_int_eq(count_recover_events("opq"), 0);
     at(s, 5.5);
-    ck_assert_int_eq(recovers("opq"), 3);
+    ck_assert_int_eq(count_recover_events("opq"), 3);
 }
 
-// --- F4: the head speaks again -----------------------------------------------------------------
+// --- F4: the head sends again -------------------------------------------------------------------
 
-CASE("F4: the head speaks again");
+CASE("F4: the head sends again");
 
-TEST(f4_a_hist_about_my_head_is_nothing)
+TEST(f4_hist_about_the_current_head_changes_nothing)
 {
-    follows_h_at(12);
+    given_head_h_at(12);
     hear_hist(s, 7, "h x y");
     at(s, 15);
     expect(s, "15.000 > ping m h k\n");
 }
 
-TEST(f4_a_hist_about_me_is_nothing)
+TEST(f4_hist_about_own_turn_changes_nothing)
 {
-    tagged();
+    given_holding();
     hear_hist(s, 7, "m x y");
     at(s, 21);
     expect(s, "20.415 untag end\n");
 }
 
-TEST(f4_a_copy_in_less_than_a_gap_starts_the_timers_anew)
+TEST(f4_duplicate_within_a_gap_only_restarts_the_timers)
 {
-    follows_h();
+    given_head_h();
     at(s, 3.499);
     hear_ping(s, 0, "h k m n");
     at(s, 18);
@@ -907,15 +935,15 @@ TEST(f4_a_copy_in_less_than_a_gap_starts_the_timers_anew)
               "17.999 slot m: m h k\n");
 }
 
-TEST(f4_the_same_contents_one_gap_later_are_another_turn)
+TEST(f4_equal_beacon_after_a_gap_begins_another_turn)
 {
-    follows_h_at(3.5);
+    given_head_h_at(3.5);
     hear_ping(s, 0, "h k m n");
     at(s, 18);
     expect(s, "3.500   F4: h\n"
               "3.500 > vers\n" // M1
               "5.000 ping h\n"
-              "5.000 slot h: h k m\n" // it was not the last (F1)
+              "5.000 slot h: h k m\n" // h was not last, so n is dropped (F1)
               "13.500 > ping m h k\n"
               "15.000 tag slot=3 until=23.415\n"
               "15.000 slot m: m h k\n");
@@ -926,9 +954,9 @@ static const struct {
     const char *history;
 } other_contents[] = {{1, "h k m n"}, {0, "h k m"}, {0, "h k x"}, {0, "h"}};
 
-TEST(f4_other_contents_are_another_turn, .loops = COUNT(other_contents))
+TEST(f4_different_beacon_within_a_gap_begins_another_turn, .loops = COUNT(other_contents))
 {
-    follows_h();
+    given_head_h();
     at(s, 3);
     hear_ping(s, other_contents[_i].value, other_contents[_i].history);
     at(s, 5);
@@ -938,20 +966,22 @@ TEST(f4_other_contents_are_another_turn, .loops = COUNT(other_contents))
               "4.500 slot h: h k m\n");
 }
 
-// A hist may overtake it: only the timers start anew, m would have spoken at 15.
+// m learns of h's turn from a `hist` at 2 s, which has overtaken h's beacon. If the beacon arrives
+// within a gap and matches the ring, it only restarts the timers. Otherwise it begins another turn,
+// which drops n and makes m first in the schedule. m sends its beacon at `m_at`.
 static const struct {
     double at;
     const char *history, *slot, *ping;
     double m_at;
 } overtaken[] = {
-    {3.499, "h k m n", "h: h k m n", "> ping m h k", 16.499}, // place 1
+    {3.499, "h k m n", "h: h k m n", "> ping m h k", 16.499}, // m stays second in the schedule
     {3.499, "h", "h: h k m n", "> ping m h k", 16.499},
     {3.5, "h k m n", "h: h k m", "> ping m h k", 13.5},
-    {3, "h m n", "h: h k m", "> ping m h k", 13}, // with another ring
+    {3, "h m n", "h: h k m", "> ping m h k", 13}, // the history does not match the ring
     {3, "h k m n o", "h: h k m", "> ping m h k", 13},
 };
 
-TEST(f4_the_beacon_of_a_head_told_of_by_a_hist_is_the_same_turn, .loops = COUNT(overtaken))
+TEST(f4_beacon_that_a_hist_has_overtaken_is_the_same_turn, .loops = COUNT(overtaken))
 {
     join(s, "", hear_hist, 0, "h k m n");
     slot_at(overtaken[_i].at);
@@ -964,42 +994,42 @@ TEST(f4_the_beacon_of_a_head_told_of_by_a_hist_is_the_same_turn, .loops = COUNT(
     expect_line(s, overtaken[_i].ping);
 }
 
-// --- F5: what a hist tells ---------------------------------------------------------------------
+// --- F5: accepting a `hist` ---------------------------------------------------------------------
 
-CASE("F5: what a hist tells");
+CASE("F5: accepting a hist");
 
-// cycle + 2.5 gap after the head. m only listens.
+// A `hist` arrives at a disabled m, exactly cycle + 2.5 gap after h's beacon or just later.
 static const struct {
     double at;
     const char *transcript;
-} heard_long_ago[] = {
+} hists_after_silence[] = {
     {15.75, ""},
     {15.751, "15.751   F5: a\n"
              "17.251 ping a\n"
-             "17.251 slot a: a k x\n"}, // the whole ring: not filled up
+             "17.251 slot a: a k x\n"}, // the old ring does not fill this one up
 };
 
-TEST(f5_a_hist_is_taken_when_the_head_is_silent, .loops = COUNT(heard_long_ago))
+TEST(f5_hist_is_adopted_when_the_head_has_been_silent_too_long, .loops = COUNT(hists_after_silence))
 {
-    listens_to_h();
-    at(s, heard_long_ago[_i].at);
+    given_disabled_with_head_h();
+    at(s, hists_after_silence[_i].at);
     forget(s);
     hear_hist(s, 0, "a k x");
     at(s, 18);
-    expect(s, heard_long_ago[_i].transcript);
+    expect(s, hists_after_silence[_i].transcript);
 }
 
-TEST(f5_that_hist_may_be_about_me)
+TEST(f5_adopted_hist_that_names_this_node_as_head_gives_it_no_turn)
 {
     script_config(s)->enabled = false;
     join(s, "", hear_ping, 0, "a m");
     at(s, 15.751);
     hear_hist(s, 0, "m a");
     expect_line(s, "  F5: m");
-    ck_slot(18, "-: m a"); // it leads nothing
+    ck_slot(18, "-: m a"); // nobody holds the turn
 }
 
-TEST(f5_its_head_lives_whatever_was_said)
+TEST(f5_head_of_an_adopted_hist_returns_after_being_reported_gone)
 {
     script_config(s)->enabled = false;
     script_show_members(s);
@@ -1011,11 +1041,12 @@ TEST(f5_its_head_lives_whatever_was_said)
     expect_line(s, "join x returned");
 }
 
-// m has followed h, and is pending until 12.
+// m has sent its beacon with h as predecessor, and is pending until 12 s. A `hist` shows that m has
+// lost a collision if its head also follows h, and ranks higher.
 static const struct {
     int value;
     const char *history, *transcript;
-} told_while_pending[] = {
+} hists_while_pending[] = {
     {0, "a h k",
      "11.000   F5: a\n"
      "12.500 ping a\n"
@@ -1028,7 +1059,7 @@ static const struct {
      "11.000   F5: x\n"
      "12.500 ping x\n"
      "12.500 slot x: x h\n"},
-    // it is worse, or did not follow h, or is the turn that m has followed
+    // The head of the `hist` ranks lower, has another predecessor, or is h itself.
     {0, "x h", "12.000 tag slot=2 until=20.415\n12.000 slot m: m h k\n"},
     {-1, "a h", "12.000 tag slot=2 until=20.415\n12.000 slot m: m h k\n"},
     {0, "a m h", "12.000 tag slot=2 until=20.415\n12.000 slot m: m h k\n"},
@@ -1041,28 +1072,29 @@ static const struct {
      "12.000 slot m: m h k\n"},
 };
 
-TEST(f5_a_pending_node_takes_that_of_a_better_one_that_followed_the_same,
-     .loops = COUNT(told_while_pending))
+TEST(f5_pending_node_yields_to_a_hist_that_shows_a_lost_collision,
+     .loops = COUNT(hists_while_pending))
 {
-    pending();
-    hear_hist(s, told_while_pending[_i].value, told_while_pending[_i].history);
+    given_pending();
+    hear_hist(s, hists_while_pending[_i].value, hists_while_pending[_i].history);
     at(s, 13);
-    expect(s, told_while_pending[_i].transcript);
+    expect(s, hists_while_pending[_i].transcript);
 }
 
-TEST(f5_a_tagged_node_takes_none)
+TEST(f5_holding_node_ignores_a_hist)
 {
-    tagged();
+    given_holding();
     hear_hist(s, 0, "a h k");
     at(s, 21);
     expect(s, "20.415 untag end\n");
 }
 
-// m knows of nobody, and has spoken once, or goes on.
+// m is alone. At 5 s it is pending after its first beacon, which may have collided with a's. At 14
+// s it is pending after its second.
 static const struct {
     double at;
     const char *transcript;
-} told_while_alone[] = {
+} hists_while_alone[] = {
     {5, "5.000   F5: a\n"
         "5.000 recover prio=0 replace=1 local: m remote: a\n"
         "5.000 > vers\n"},
@@ -1070,19 +1102,19 @@ static const struct {
          "14.000 > vers\n"},
 };
 
-TEST(f5_of_two_that_knew_nobody_when_they_began, .loops = COUNT(told_while_alone))
+TEST(f5_lone_node_yields_to_a_hist_only_after_its_first_beacon, .loops = COUNT(hists_while_alone))
 {
     at(s, 1);
     link_up(s);
-    at(s, told_while_alone[_i].at);
+    at(s, hists_while_alone[_i].at);
     forget(s);
     hear_hist(s, 0, "a");
-    expect(s, told_while_alone[_i].transcript);
+    expect(s, hists_while_alone[_i].transcript);
 }
 
-TEST(f5_a_renewal_obeys_as_well_and_the_tag_ends)
+TEST(f5_renewing_node_that_yields_to_a_hist_ends_its_hold)
 {
-    renewing_beside_others();
+    given_renewing();
     hear_hist(s, 0, "a h");
     at(s, 21);
     expect(s, "18.830   F5: a\n"
@@ -1091,49 +1123,54 @@ TEST(f5_a_renewal_obeys_as_well_and_the_tag_ends)
               "20.330 slot a: a h\n");
 }
 
-// --- F6: the head does not hear me -------------------------------------------------------------
+// --- F6: one-way nodes, which send but do not receive -------------------------------------------
 
-CASE("F6: the head does not hear me");
+CASE("F6: one-way nodes");
 
-// How h, which m has told at `said` that it is there (0: at 1, when m came), goes on twice.
-static const struct deaf_case {
-    double ring_at, said, first_at, second_at;
+// A node that receives nothing believes that it is alone, and renews its turn early (D2). h sends a
+// beacon at `ring_at`, and then the histories `first` and `second`. m sends a `vers` when it joins
+// at 1 s, and again at `vers_at` unless that is 0. That `vers` should have shown h that it is not
+// alone.
+static const struct one_way_case {
+    double ring_at, vers_at, first_at, second_at;
     const char *first, *second;
-    bool is_deaf;
-} goes_on[] = {
+    bool is_one_way;
+} renewals[] = {
     {2, 0, 10, 18, "h", "h", true},
     {2, 0, 10, 18, "h m", "h", true},
-    {2, 0, 10, 18, "h", "h m", false}, // it names others
-    // before cycle - gap/2, both
+    {2, 0, 10, 18, "h", "h m", false}, // the second beacon must be lone
+    // Each beacon must come less than cycle - gap/2 after the previous one.
     {2, 0, 10, 19.249, "h", "h", true},
     {2, 0, 10, 19.25, "h", "h", false},
     {2, 0, 11.249, 18, "h", "h", true},
     {2, 0, 11.25, 18, "h", "h", false},
-    // m's `vers` came 2 gap before the first of them, and less than cycle + 2.5 gap
+    // m's `vers` must precede `first` by at least 2 gap, and by less than cycle + 2.5 gap.
     {2, 7, 10, 18, "h", "h", true},
     {2, 7.001, 10, 18, "h", "h", false},
     {6, 0, 14.749, 22, "h", "h", true},
     {6, 0, 14.75, 22, "h", "h", false},
 };
 
-static void says_vers(void)
+// Makes m send `vers`, by removing and restoring its value.
+static void trigger_vers(void)
 {
     set_value(s, -1);
     set_value(s, 0);
 }
 
-static void go_on_twice(const struct deaf_case *turns)
+// Plays a row of `renewals` up to `second_at`. The caller delivers the second beacon.
+static void run_until_second_renewal(const struct one_way_case *turns)
 {
-    static const double late[] = {0.999}; // listens for so long
-    script_draws(s, late, 1);
+    static const double longest_listening[] = {0.999}; // m listens until after 6 s
+    script_draws(s, longest_listening, 1);
     at(s, 1);
     link_up(s);
-    hear_unready(s, "x"); // a set is known, and m does not say its own again (V1)
+    hear_unready(s, "x"); // m has received parameters, so it does not repeat its `vers` (V1)
     at(s, turns->ring_at);
     hear_ping(s, 0, "h m");
-    if (turns->said > 0) {
-        at(s, turns->said);
-        says_vers();
+    if (turns->vers_at > 0) {
+        at(s, turns->vers_at);
+        trigger_vers();
     }
     at(s, turns->first_at);
     forget(s);
@@ -1143,32 +1180,33 @@ static void go_on_twice(const struct deaf_case *turns)
     forget(s);
 }
 
-TEST(f6_the_head_that_goes_on_alone_though_i_am_there_is_deaf, .loops = COUNT(goes_on))
+TEST(f6_head_that_renews_twice_despite_a_vers_is_one_way, .loops = COUNT(renewals))
 {
-    go_on_twice(&goes_on[_i]);
-    hear_ping(s, 0, goes_on[_i].second);
-    expect_line(s, goes_on[_i].is_deaf ? "  F6: h" : "  F4: h");
+    run_until_second_renewal(&renewals[_i]);
+    hear_ping(s, 0, renewals[_i].second);
+    expect_line(s, renewals[_i].is_one_way ? "  F6: h" : "  F4: h");
 }
 
 static const struct {
-    void (*happens)(void);
-    bool is_deaf;
-} unready[] = {{hear_nothing, true}, {lose_the_value, false}, {become_disabled, false}};
+    void (*action)(void);
+    bool is_one_way;
+} readiness_changes[] = {{do_nothing, true}, {remove_value, false}, {become_disabled, false}};
 
-TEST(f6_nobody_is_deaf_to_one_that_is_not_ready, .loops = COUNT(unready))
+TEST(f6_only_a_ready_node_marks_another_as_one_way, .loops = COUNT(readiness_changes))
 {
-    go_on_twice(&goes_on[0]);
-    unready[_i].happens();
+    run_until_second_renewal(&renewals[0]);
+    readiness_changes[_i].action();
     hear_ping(s, 0, "h");
-    expect_line(s, unready[_i].is_deaf ? "  F6: h" : "  F4: h");
+    expect_line(s, readiness_changes[_i].is_one_way ? "  F6: h" : "  F4: h");
 }
 
-// At 7 m says that it cannot lead. A node that hears that may be alone all the same (D2).
-TEST(f6_nor_to_one_that_was_not_ready_when_it_said_so)
+// At 7 s, m sends a `vers` that it is not ready. A node that receives it still counts as alone
+// (D2).
+TEST(f6_vers_sent_while_not_ready_is_no_evidence)
 {
     join(s, "", hear_ping, 0, "h m");
     at(s, 7);
-    lose_the_value();
+    remove_value();
     at(s, 10);
     hear_ping(s, 0, "h");
     set_value(s, 0);
@@ -1178,8 +1216,8 @@ TEST(f6_nor_to_one_that_was_not_ready_when_it_said_so)
     expect_line(s, "  F4: h");
 }
 
-// The process before it has heard m; this one cannot have.
-TEST(f6_nor_is_a_process_that_began_since)
+// m's `vers` went to h's previous process, so the new one cannot have received it.
+TEST(f6_vers_sent_before_the_head_restarted_is_no_evidence)
 {
     join(s, "", hear_ping, 0, "h m");
     at(s, 9.9);
@@ -1192,11 +1230,11 @@ TEST(f6_nor_is_a_process_that_began_since)
     expect_line(s, "  F4: h");
 }
 
-// It may have begun meanwhile: m had no link when that was said.
-TEST(f6_nor_is_one_that_was_not_heard_all_the_time)
+// h may have restarted while m was disconnected, and m would then have missed its `init`.
+TEST(f6_vers_sent_before_a_reconnection_is_no_evidence)
 {
-    static const struct deaf_case early = {2, 0, 10, 10.5, "h", "h", true};
-    go_on_twice(&early);
+    static const struct one_way_case early = {2, 0, 10, 10.5, "h", "h", true};
+    run_until_second_renewal(&early);
     link_down(s);
     link_up(s);
     at(s, 16);
@@ -1205,35 +1243,37 @@ TEST(f6_nor_is_one_that_was_not_heard_all_the_time)
     ck_assert_ptr_null(strstr(transcript(s), "F6"));
 }
 
-// J3: what m said, at 7, may not have left.
+// m's `vers` at 7 s may never have reached the broker (J3). A keepalive of 0 means a transport
+// without acknowledgements. `proof` is the send time of the last acknowledged packet, or 0 for
+// none.
 static const struct {
-    double lease, proof;
-    bool is_deaf;
-} proofs[] = {{0, 0, true}, {50, 0, false}, {50, 6.999, false}, {50, 7, true}};
+    double keepalive, proof;
+    bool is_one_way;
+} acknowledgements[] = {{0, 0, true}, {50, 0, false}, {50, 6.999, false}, {50, 7, true}};
 
-TEST(f6_the_link_has_proven_that_i_said_so, .loops = COUNT(proofs))
+TEST(f6_unacknowledged_vers_is_no_evidence, .loops = COUNT(acknowledgements))
 {
-    script_config(s)->lease_ns = (int64_t)(proofs[_i].lease * 1e9);
+    script_config(s)->lease_ns = (int64_t)(acknowledgements[_i].keepalive * 1e9);
     join(s, "", hear_ping, 0, "h m");
     at(s, 7);
-    says_vers();
+    trigger_vers();
     at(s, 10);
-    if (proofs[_i].proof > 0) {
-        proof(s, proofs[_i].proof);
+    if (acknowledgements[_i].proof > 0) {
+        proof(s, acknowledgements[_i].proof);
     }
     hear_ping(s, 0, "h");
     at(s, 18);
     forget(s);
     hear_ping(s, 0, "h");
-    expect_line(s, proofs[_i].is_deaf ? "  F6: h" : "  F4: h");
+    expect_line(s, acknowledgements[_i].is_one_way ? "  F6: h" : "  F4: h");
 }
 
-// h counts as gone, and so m speaks at once; it binds nobody, is not followed, and ends no turn.
-TEST(f6_a_deaf_head_counts_as_gone)
+// m takes over from h at once, and h's later beacons do not end m's turn.
+TEST(f6_one_way_head_counts_as_gone)
 {
-    static const struct deaf_case early = {2, 0, 10, 16, "h", "h", true};
-    go_on_twice(&early);
-    hear_vers(s, "h", 5); // it is of ours
+    static const struct one_way_case early = {2, 0, 10, 16, "h", "h", true};
+    run_until_second_renewal(&early);
+    hear_vers(s, "h", 5); // h runs actord
     forget(s);
     hear_ping(s, 0, "h");
     at(s, 19);
@@ -1249,21 +1289,22 @@ TEST(f6_a_deaf_head_counts_as_gone)
               "17.500 slot m: m h\n"
               "19.000   F6: h\n"
               "22.000   F6: h\n"
-              "25.915 untag end\n"); // it is heard, so m is not alone (D2)
+              "25.915 untag end\n"); // m still receives h, so it does not renew (D2)
 }
 
-// n leads between its beacons, and h hears neither of the two.
-TEST(f6_a_node_that_is_not_the_head_is_deaf_too, .loops = 2)
+// n takes a turn between the beacons of h, and h receives neither n nor m. In the second run, h's
+// last beacon names n, which shows that h receives again.
+TEST(f6_one_way_node_is_detected_while_another_is_the_head, .loops = 2)
 {
-    static const double late[] = {0.999};
-    script_draws(s, late, 1);
+    static const double longest_listening[] = {0.999};
+    script_draws(s, longest_listening, 1);
     at(s, 1);
     link_up(s);
     at(s, 2);
     hear_ping(s, 0, "h m");
     at(s, 5);
     hear_ping(s, 0, "n m");
-    says_vers();
+    trigger_vers();
     for (int turn = 1; turn <= 2; turn++) {
         at(s, 2 + 8.0 * turn);
         hear_ping(s, 0, "h");
@@ -1276,10 +1317,10 @@ TEST(f6_a_node_that_is_not_the_head_is_deaf_too, .loops = 2)
     expect_line(s, _i == 0 ? "  F6: h" : "  F1: h");
 }
 
-// The same contents within a gap.
-TEST(f6_a_copy_shows_nothing)
+// h's lone beacon at 18 s is within a gap of its previous one, so it might be a duplicate.
+TEST(f6_beacon_within_a_gap_of_the_previous_one_is_no_evidence)
 {
-    go_on_twice(&goes_on[0]);
+    run_until_second_renewal(&renewals[0]);
     at(s, 17);
     hear_ping(s, 0, "n m");
     hear_ping(s, 0, "h m");
@@ -1289,12 +1330,13 @@ TEST(f6_a_copy_shows_nothing)
     ck_assert(strstr(transcript(s), "F6") == NULL);
 }
 
-// The turn of 11.5 is in its time.
-TEST(f6_nor_is_a_turn_before_its_time_for_its_copy)
+// h's beacon at 11.5 s is not early, and a duplicate follows at 12 s. The beacon at 20 s is
+// therefore only the first early one.
+TEST(f6_duplicate_does_not_count_as_an_early_turn)
 {
     join(s, "", hear_ping, 0, "h m");
     at(s, 7);
-    says_vers();
+    trigger_vers();
     at(s, 11.5);
     hear_ping(s, 0, "h");
     at(s, 12);
@@ -1306,10 +1348,11 @@ TEST(f6_nor_is_a_turn_before_its_time_for_its_copy)
     ck_assert(strstr(transcript(s), "F6") == NULL);
 }
 
-// m would wait for its beacon of 10 until 20 (W1), and for that of n for one gap, since n is gone.
-TEST(f6_a_deaf_node_binds_nobody_when_another_leads)
+// h's beacon at 18 s proves that h is one-way, so it does not make m wait 2.25 gap (W1). m takes
+// over from n, which is gone, one gap after n's beacon.
+TEST(f6_beacon_of_a_one_way_node_does_not_delay_own_beacon)
 {
-    go_on_twice(&goes_on[0]);
+    run_until_second_renewal(&renewals[0]);
     hear_ping(s, 0, "h");
     at(s, 18.2);
     hear_ping(s, 0, "n m");
@@ -1320,70 +1363,74 @@ TEST(f6_a_deaf_node_binds_nobody_when_another_leads)
     expect_line(s, "> ping m n");
 }
 
-static void hear_it_name_others(void)
+static void h_sends_beacon_with_predecessor(void)
 {
     hear_ping(s, 0, "h m");
 }
 
-static void hear_it_start(void)
+static void h_restarts(void)
 {
     hear_init(s, "h");
 }
 
-static void hear_its_hist(void)
+static void hist_names_h(void)
 {
     hear_hist(s, 0, "h m");
 }
 
-static void hear_it_say_vers(void)
+static void h_sends_vers(void)
 {
     hear_vers(s, "h", 5);
 }
 
+// h is found to be one-way at 18 s. `action` follows at once, and later another lone beacon of h.
 static const struct {
-    void (*happens)(void);
-    double at; // so late that it is not found to be deaf once more
-    const char *decided;
-} deaf_until[] = {
-    {hear_nothing, 19.25, "  F6: h"},        {hear_it_say_vers, 19.25, "  F6: h"},
-    {hear_its_hist, 19.25, "  F6: h"},       {hear_it_start, 19.25, "  F4: h"},
-    {hear_it_name_others, 27.25, "  F4: h"}, {hear_nothing, 29.499, "  F6: h"},
-    {hear_nothing, 29.5, "  F1: h"}, // it has waited, so it has heard somebody
+    void (*action)(void);
+    double at; // when that beacon arrives
+    const char *rule_line;
+} one_way_ends[] = {
+    {do_nothing, 19.25, "  F6: h"},
+    {h_sends_vers, 19.25, "  F6: h"},
+    {hist_names_h, 19.25, "  F6: h"},
+    {h_restarts, 19.25, "  F4: h"},
+    {h_sends_beacon_with_predecessor, 27.25, "  F4: h"},
+    {do_nothing, 29.499, "  F6: h"},
+    {do_nothing, 29.5, "  F1: h"}, // h has waited cycle + gap, so it knows of another node
 };
 
-TEST(f6_until_it_names_another_or_starts_anew, .loops = COUNT(deaf_until))
+TEST(f6_one_way_ends_with_a_restart_a_predecessor_or_a_late_beacon, .loops = COUNT(one_way_ends))
 {
-    go_on_twice(&goes_on[0]);
+    run_until_second_renewal(&renewals[0]);
     hear_ping(s, 0, "h");
-    deaf_until[_i].happens();
-    at(s, deaf_until[_i].at);
+    one_way_ends[_i].action();
+    at(s, one_way_ends[_i].at);
     forget(s);
     hear_ping(s, 0, "h");
-    expect_line(s, deaf_until[_i].decided);
+    expect_line(s, one_way_ends[_i].rule_line);
 }
 
-// --- Y1: when I give my turn up ----------------------------------------------------------------
+// --- Y1: yielding the turn ----------------------------------------------------------------------
 
-CASE("Y1: when I give my turn up");
+CASE("Y1: yielding the turn");
 
-// m spoke at 10.5 (short: at 5, for 3 gap). What it does at once about the beacon, and until it
-// would end.
+// m sends its beacon at 10.5 s, or at 5 s with the short cycle. Another beacon arrives at `at`. The
+// transcript must begin as given, and m's hold must not begin or end again after that.
 static const struct {
-    bool is_short;
+    bool has_short_cycle;
     double at;
     const char *history, *transcript;
-} against_me[] = {
-    // tagged: the better one of two that may have crossed stays
+} beacons_during_own_turn[] = {
+    // m holds the turn. It keeps the turn if the beacons collide and its own ranks higher.
     {false, 13.687, "x h k", "13.687   F2: x\n13.687 > hist m h k\n20.415 untag end\n"},
     {false, 13.687, "a h k", "13.687   F2: a\n13.687 detag by a\n"},
     {false, 13.688, "x h k", "13.688   F1: x\n13.688 untag handover\n"},
     {false, 13.688, "a h k", "13.688   F1: a\n13.688 untag handover\n"},
-    {false, 12, "+x m h", "12.000 untag handover\n12.000   F1: x\n"}, // it has followed me
+    {false, 12, "+x m h", "12.000 untag handover\n12.000   F1: x\n"}, // x has sent `follows`
     {false, 12, "x h m", "12.000   F2: x\n12.000 > hist m h k\n20.415 untag end\n"},
     {false, 13.687, "x m h", "13.687   F2: x\n13.687 > hist m h k\n20.415 untag end\n"},
     {false, 13.687, "a m h", "13.687   F2: a\n13.687 detag by a\n"},
     {false, 13.688, "x m h", "13.688   F1: x\n13.688 untag handover\n"},
-    // of another island
+    // The beacon comes from another partition.
     {false, 13.5, "x y",
      "13.500   F2: x\n"
      "13.500 > hist m h k\n"
@@ -1402,7 +1449,7 @@ static const struct {
      "13.500 recover prio=0 replace=1 local: m h k remote: a y\n"
      "13.500 > hist m h k\n"
      "13.500 > vers\n"},
-    // pending
+    // m is still pending.
     {false, 11.925, "x m h",
      "11.925   F2: x\n"
      "11.925 > hist m h k\n"
@@ -1417,13 +1464,13 @@ static const struct {
      "12.000 tag slot=2 until=20.415\n"
      "12.000 slot m: m h k\n"
      "20.415 untag end\n"},
-    // the next turn, in time
+    // From 18.958 s, a beacon with m as predecessor is the regular next turn. m keeps its hold.
     {false, 18.957, "h m k", "18.957   F1: h\n18.957 untag handover\n"},
     {false, 18.958, "h m k", "18.958   Y1: h\n20.415 untag end\n"},
     {false, 20.414, "x m k", "20.414   Y1: x\n20.415 untag end\n"},
     {false, 20.415, "x m k", "20.415   F1: x\n"},
-    {false, 19, "h k m", "19.000   F1: h\n19.000 untag handover\n"}, // it follows another
-    // so short a cycle that it is both: two latencies before its end
+    {false, 19, "h k m", "19.000   F1: h\n19.000 untag handover\n"}, // m is not the predecessor
+    // With the short cycle, the regular next turn is due while beacons can still collide.
     {true, 7.96, "x m h", "7.960   F2: x\n7.960 > hist m h k\n9.421 untag end\n"},
     {true, 7.961, "x m h", "7.961   Y1: x\n9.421 untag end\n"},
     {true, 7.96, "a m h", "7.960   F2: a\n7.960 detag by a\n"},
@@ -1431,54 +1478,56 @@ static const struct {
     {true, 8.188, "x h k", "8.188   F1: x\n8.188 untag handover\n"},
 };
 
-TEST(y1_a_beacon_of_another_ends_my_turn_unless_mine_is_better_or_it_is_in_time,
-     .loops = COUNT(against_me))
+TEST(y1_beacon_ends_own_turn_unless_it_loses_or_is_the_regular_next_turn,
+     .loops = COUNT(beacons_during_own_turn))
 {
-    if (against_me[_i].is_short) {
-        short_cycle();
+    if (beacons_during_own_turn[_i].has_short_cycle) {
+        use_shortest_cycle();
     }
-    spoke_at_10_5(against_me[_i].at);
-    hear_beacon(0, against_me[_i].history);
-    double until = against_me[_i].is_short ? 9.45 : 20.415;
+    given_own_turn_at(beacons_during_own_turn[_i].at);
+    hear_beacon(0, beacons_during_own_turn[_i].history);
+    double until = beacons_during_own_turn[_i].has_short_cycle ? 9.45 : 20.415;
     at(s, until);
-    const char *text = transcript(s), *expected = against_me[_i].transcript;
+    const char *text = transcript(s), *expected = beacons_during_own_turn[_i].transcript;
     ck_assert_str_eq(strncmp(text, expected, strlen(expected)) == 0 ? expected : text, expected);
     ck_assert(strstr(text + strlen(expected), "tag") == NULL);
 }
 
-// Known to be in time only by a node that was awake half a gap before that moment, at 18.2075.
+// m is frozen from 13 s until `until`, and then reads h's beacon. It can trust that the beacon is
+// the regular next turn only if it was awake at 18.2075 s, half a gap before that turn is due.
 static const struct {
     double until;
     const char *transcript;
-} asleep[] = {
+} wake_ups[] = {
     {18.957, "18.957   F1: h\n18.957 untag handover\n"},
     {18.958, "18.958   J4\n18.958   F1: h\n18.958 untag handover\n"},
     {19.8, "19.800   J4\n19.800   F1: h\n19.800 untag handover\n"},
 };
 
-// m is tagged, and its beacon can have crossed no other any more.
-TEST(y1_a_python_node_that_names_nobody_is_judged_by_value_and_name, .loops = 2)
+// At 14 s, m holds the turn, and it is too late for an ordinary collision (X1).
+TEST(y1_holder_yields_to_a_lone_python_beacon_only_if_that_ranks_higher, .loops = 2)
 {
-    spoke_at_10_5(14);
+    given_own_turn_at(14);
     hear_ping(s, 0, _i == 0 ? "x" : "a");
     expect_line(s, _i == 0 ? "  F2: x" : "detag by a");
     ck_assert_int_eq(is_tagged(s), _i == 0);
 }
 
-TEST(y1_in_time_only_for_one_that_was_awake, .loops = COUNT(asleep))
+TEST(y1_holder_that_was_frozen_yields_to_the_regular_next_turn, .loops = COUNT(wake_ups))
 {
-    tagged();
-    sleep_until(s, asleep[_i].until);
+    given_holding();
+    sleep_until(s, wake_ups[_i].until);
     hear_ping(s, 0, "h m k");
-    expect(s, asleep[_i].transcript);
+    expect(s, wake_ups[_i].transcript);
 }
 
-// m goes on at 18.83, after 10.5: both beacons must allow it.
+// m holds the turn through its beacon at 10.5 s, and is pending through its beacon at 18.83 s. The
+// second beacon decides about m's new turn. m keeps its hold only if neither beacon must yield.
 static const struct {
     double at;
     const char *history, *transcript;
-} against_renewal[] = {
-    {18.957, "x m h", // too early for the first
+} beacons_during_renewal[] = {
+    {18.957, "x m h", // too early to be the regular turn after m's first beacon
      "18.957   F2: x\n"
      "18.957 untag handover\n"
      "18.957 > hist m h\n"
@@ -1495,49 +1544,53 @@ static const struct {
      "19.500 > hist m h\n"
      "20.330 tag slot=4 until=28.745\n"
      "20.330 slot m: m h\n"},
-    {19.5, "a m h", "19.500   F2: a\n19.500 detag by a\n"}, // worse than the second
+    {19.5, "a m h", "19.500   F2: a\n19.500 detag by a\n"}, // a beats m's second beacon
     {20.254, "x m h",
      "20.254   F2: x\n"
      "20.254 > hist m h\n"
      "20.330 renew slot=4 until=28.745\n"
      "20.330 slot m: m h\n"},
-    {20.255, "+x m h", "20.255 untag handover\n20.255   F1: x\n"}, // it follows it
+    {20.255, "+x m h", "20.255 untag handover\n20.255   F1: x\n"}, // x has sent `follows`
 };
 
-TEST(y1_a_renewal_stands_by_its_own_beacon_and_the_tag_by_both, .loops = COUNT(against_renewal))
+TEST(y1_renewing_node_keeps_its_hold_only_if_both_its_beacons_stand,
+     .loops = COUNT(beacons_during_renewal))
 {
-    renewing_beside_others();
-    at(s, against_renewal[_i].at);
-    hear_beacon(0, against_renewal[_i].history);
+    given_renewing();
+    at(s, beacons_during_renewal[_i].at);
+    hear_beacon(0, beacons_during_renewal[_i].history);
     at(s, 20.4);
-    expect(s, against_renewal[_i].transcript);
+    expect(s, beacons_during_renewal[_i].transcript);
 }
 
-// The head goes on after a turn that it began in time.
+// h begins the regular next turn at 19.1 s, and sends again at 20 s, while m is still holding.
 static const struct {
     int value;
     const char *history, *transcript;
-} goes_on_beside_me[] = {
-    {0, "h m k", "20.000   F4: h\n20.415 untag end\n"}, // a copy
+} second_beacons[] = {
+    {0, "h m k", "20.000   F4: h\n20.415 untag end\n"}, // a duplicate
     {1, "h m k", "20.000   Y1: h\n20.000 > vers\n20.415 untag end\n"},
     {0, "h k", "20.000   F4: h\n20.000 untag handover\n20.000 > vers\n"},
 };
 
-TEST(y1_of_a_successor_that_goes_on, .loops = COUNT(goes_on_beside_me))
+TEST(y1_second_beacon_of_the_next_head_ends_the_hold_unless_it_names_the_holder,
+     .loops = COUNT(second_beacons))
 {
-    tagged();
+    given_holding();
     at(s, 19.1);
     hear_ping(s, 0, "h m k");
     at(s, 20);
     expect(s, "19.100   Y1: h\n");
-    hear_ping(s, goes_on_beside_me[_i].value, goes_on_beside_me[_i].history);
+    hear_ping(s, second_beacons[_i].value, second_beacons[_i].history);
     at(s, 20.5);
-    expect(s, goes_on_beside_me[_i].transcript);
+    expect(s, second_beacons[_i].transcript);
 }
 
-TEST(y1_a_beacon_that_crosses_a_successor_ends_the_tag_though_it_loses, .loops = 2)
+// x loses a collision with h's regular next turn. Its beacon still ends m's hold, unless it too has
+// m as predecessor.
+TEST(y1_loser_of_the_next_turn_ends_the_hold_unless_it_names_the_holder, .loops = 2)
 {
-    tagged();
+    given_holding();
     at(s, 19.1);
     hear_ping(s, 0, "h m k");
     at(s, 19.2);
@@ -1547,9 +1600,10 @@ TEST(y1_a_beacon_that_crosses_a_successor_ends_the_tag_though_it_loses, .loops =
                       : "19.100   Y1: h\n19.200   F2: x\n19.200 untag handover\n");
 }
 
-TEST(y1_a_kept_tag_answers_as_the_new_heads)
+// m still holds the turn, but k is the head. m therefore responds with the delay of position 1.
+TEST(y1_outgoing_holder_responds_to_init_with_the_new_ring)
 {
-    tagged();
+    given_holding();
     at(s, 19);
     hear_ping(s, 0, "k m h");
     hear_init(s, "x"); // J1
@@ -1559,7 +1613,7 @@ TEST(y1_a_kept_tag_answers_as_the_new_heads)
               "19.750 > hist k m h\n");
 }
 
-// Nobody has a value. m spoke at 18.9 as the last, and is pending for nothing.
+// No node has a value. m sends its beacon at 18.9 s, and is pending although it will get no hold.
 static const struct {
     double at;
     const char *history, *transcript;
@@ -1570,7 +1624,8 @@ static const struct {
     {20.325, "x y z", "20.325   F2: x\n20.325 > hist m h k\n20.400 slot -: m h k\n"},
 };
 
-TEST(y1_a_node_without_a_value_yields_to_one_like_it, .loops = COUNT(without_values))
+TEST(y1_pending_node_without_a_value_can_yield_to_another_without_one,
+     .loops = COUNT(without_values))
 {
     script_value(s, -1);
     join(s, "", hear_hist, -1, "k m h");
@@ -1582,12 +1637,12 @@ TEST(y1_a_node_without_a_value_yields_to_one_like_it, .loops = COUNT(without_val
     expect(s, without_values[_i].transcript);
 }
 
-// --- W1: when I may speak at the earliest ------------------------------------------------------
+// --- W1: minimum waits before a beacon ----------------------------------------------------------
 
-CASE("W1: when I may speak at the earliest");
+CASE("W1: minimum waits before a beacon");
 
-// Asserts that m speaks then for the first time.
-static void ck_speaks(double when)
+// Asserts that m's first beacon since the transcript was last cleared is sent at `when`.
+static void ck_first_beacon_at(double when)
 {
     at(s, when - 0.001);
     ck_assert_ptr_null(strstr(transcript(s), " > ping "));
@@ -1600,69 +1655,71 @@ static void k_is_gone(void)
     gone(s, "k");
 }
 
-static void k_gives_up(void)
+static void k_hands_over(void)
 {
     hear_heir(s, "k", "m");
 }
 
-// Its hist is older than that, and was overtaken.
-static void k_gives_up_before_its_hist(void)
+// The `hist` was sent before the hand-over, but arrives after it.
+static void k_hands_over_and_old_hist_arrives(void)
 {
     hear_heir(s, "k", "m");
     hear_hist(s, 0, "k h m");
 }
 
-static void k_cannot_lead(void)
+static void k_becomes_unready(void)
 {
     hear_unready(s, "k");
 }
 
 static const struct {
-    void (*happens)(void);
-} head_is_over[] = {{k_is_gone}, {k_gives_up}, {k_gives_up_before_its_hist}, {k_cannot_lead}};
+    void (*action)(void);
+} ends_of_k[] = {
+    {k_is_gone}, {k_hands_over}, {k_hands_over_and_old_hist_arrives}, {k_becomes_unready}};
 
-// k spoke at 9, and m follows it early. The beacon of m has room for the name of k, or not.
-TEST(w1_my_head_that_is_over_for_one_gap_and_longer_if_i_cannot_name_it,
-     .loops = 2 * COUNT(head_is_over))
+// k sends at 9 s, and its turn ends early. m takes over after one gap if its beacon has room for
+// k's name, and otherwise after 2.25 gap.
+TEST(w1_takeover_waits_longer_if_the_beacon_cannot_name_the_head, .loops = 2 * COUNT(ends_of_k))
 {
     bool has_room = _i % 2 == 0;
-    script_config(s)->packet_max = has_room ? 44 : 43; // 36, the value, and 7 for three names
+    script_config(s)->packet_max = has_room ? 44 : 43; // 36 bytes, the value, 7 for the names
     join(s, "hk", hear_ping, 0, "h k m");
     at(s, 9);
     hear_ping(s, 0, "k h m");
-    head_is_over[_i / 2].happens();
-    ck_speaks(has_room ? 10.5 : 12.375);
+    ends_of_k[_i / 2].action();
+    ck_first_beacon_at(has_room ? 10.5 : 12.375);
 }
 
-// h has given its turn to m.
+// m connects at 1 s. At `received_at`, it receives h's beacon, and h hands the turn over to m.
 static const struct {
-    double heard_at, spoke_at;
-} after_coming[] = {{1.1, 4.75}, {3, 4.75}, {4, 5.5}};
+    double received_at, sent_at;
+} after_connecting[] = {{1.1, 4.75}, {3, 4.75}, {4, 5.5}};
 
-TEST(w1_nobody_speaks_within_two_and_a_half_gap_of_coming, .loops = COUNT(after_coming))
+TEST(w1_no_beacon_within_two_and_a_half_gaps_of_connecting, .loops = COUNT(after_connecting))
 {
     at(s, 1);
     link_up(s);
-    at(s, after_coming[_i].heard_at);
+    at(s, after_connecting[_i].received_at);
     hear_ping(s, 0, "h k m");
     hear_heir(s, "h", "m");
-    ck_speaks(after_coming[_i].spoke_at);
+    ck_first_beacon_at(after_connecting[_i].sent_at);
 }
 
-// m is next at 10.5. What it says of its end must not be taken for a word about its next turn.
-TEST(w1_nobody_speaks_within_a_gap_after_it_said_that_it_could_not_lead, .loops = 2)
+// m's beacon is due at 10.5 s. If it overtook m's `vers` with `ready`: false, the receivers would
+// take that `vers` for the end of the new turn.
+TEST(w1_no_beacon_within_a_gap_of_reporting_not_ready, .loops = 2)
 {
     join(s, "hk", hear_ping, 0, "h k m");
     at(s, _i == 0 ? 8.9 : 9.5);
-    says_vers();
+    trigger_vers();
     forget(s);
     at(s, _i == 0 ? 10.5 : 11);
     expect(s, _i == 0 ? "10.500 > ping m h k\n" : "11.000 > ping m h k\n");
 }
 
-TEST(w1_a_node_that_comes_again_has_forgotten_the_ring)
+TEST(w1_reconnected_node_forgets_the_ring)
 {
-    follows_h_at(14);
+    given_head_h_at(14);
     link_up(s);
     at(s, 19.25);
     expect(s, "14.000 > init\n"
@@ -1675,29 +1732,29 @@ TEST(w1_a_node_that_comes_again_has_forgotten_the_ring)
               "19.250 slot m: m\n");
 }
 
-// --- M1: who says `vers` so that it is known, and when -----------------------------------------
+// --- M1: when a node introduces itself with `vers` ----------------------------------------------
 
-CASE("M1: who says vers so that it is known, and when");
+CASE("M1: when a node introduces itself");
 
-// The first draw is for how long it listens.
+// The first random number sets the listening time. The second delays the `vers` by half a gap.
 static const double half_a_gap[] = {0, 0.5};
 
-TEST(m1_who_reports_recover_says_vers_within_one_gap_by_chance)
+TEST(m1_recover_causes_one_vers_after_a_random_delay)
 {
     script_draws(s, half_a_gap, COUNT(half_a_gap));
-    follows_h_at(4);
+    given_head_h_at(4);
     hear_ping(s, 0, "x y z");
     hear_ping(s, 0, "o y z");
     forget(s);
     at(s, 15);
-    expect(s, "4.750 > vers\n" // once
+    expect(s, "4.750 > vers\n" // one `vers` for both partitions
               "15.000 > ping m h k\n");
 }
 
-TEST(m1_who_has_a_place_says_vers_when_the_head_goes_on_early, .loops = 2)
+TEST(m1_scheduled_node_sends_vers_when_the_head_renews_early, .loops = 2)
 {
     script_draws(s, half_a_gap, COUNT(half_a_gap));
-    join(s, "", hear_ping, 0, _i == 0 ? "h k m n" : "h k n"); // on the ring, or expected
+    join(s, "", hear_ping, 0, _i == 0 ? "h k m n" : "h k n"); // m is on the ring, or enters next
     at(s, 4);
     forget(s);
     hear_ping(s, 0, "h");
@@ -1706,23 +1763,23 @@ TEST(m1_who_has_a_place_says_vers_when_the_head_goes_on_early, .loops = 2)
               "4.750 > vers\n");
 }
 
-// Else h goes on as the last one may, or m would not be the next anyhow.
+// The head h sends another beacon at `at`.
 static const struct {
     const char *ring;
     double at;
     int value;
-    bool enabled, says;
+    bool enabled, sends_vers;
 } early[] = {
-    // until cycle - gap/2
+    // The beacon is early until cycle - gap/2 after the previous one.
     {"h k m n", 11.249, 0, true, true},
     {"h k m n", 11.25, 0, true, false},
-    // disabled, not ready, without a place
+    // m is disabled, has no value, or is not in the schedule.
     {"h k m n", 4, 0, false, false},
     {"h k m n", 4, -1, true, false},
     {"h k n o p", 4, 0, true, false},
 };
 
-TEST(m1_nobody_else_does_nor_when_the_head_goes_on_late, .loops = COUNT(early))
+TEST(m1_no_vers_for_a_late_renewal_or_from_an_unscheduled_node, .loops = COUNT(early))
 {
     script_config(s)->enabled = early[_i].enabled;
     script_value(s, early[_i].value);
@@ -1733,34 +1790,37 @@ TEST(m1_nobody_else_does_nor_when_the_head_goes_on_late, .loops = COUNT(early))
     at(s, early[_i].at + 1.4);
     const char *text = transcript(s);
     ck_assert(has_line(text, "  F4: h"));
-    ck_assert(has_line(text, "> vers") == early[_i].says);
+    ck_assert(has_line(text, "> vers") == early[_i].sends_vers);
 }
 
-TEST(m1_the_introduction_goes_before_the_beacon)
+TEST(m1_vers_for_a_newcomer_precedes_the_next_beacon)
 {
-    follows_h_at(4);
+    given_head_h_at(4);
     hear_init(s, "x");
-    hear_hist(s, 0, "h k m n"); // J1: another has answered
+    hear_hist(s, 0, "h k m n"); // another node has responded (J1)
     at(s, 15);
     expect(s, "15.000 > vers\n"
               "15.000 > ping m h k\n");
 }
 
-// --- E1: who entered last, after a collision ---------------------------------------------------
+// --- E1: the expected outsider after a collision ------------------------------------------------
 
-CASE("E1: who entered last, after a collision");
+CASE("E1: the expected outsider after a collision");
 
+// These nodes are not on the ring. Which of them is expected to enter next depends on the node that
+// entered last, and on the number of turns since.
 static const char outsiders[] = "opqrstuvw";
 
-// A turn, so long after the one before: time enough to follow it, or not.
+// A beacon that arrives `seconds` after the previous one. After 8 s it begins the next turn, and
+// after 1 s it collides.
 struct turn_after {
     double seconds;
     const char *history;
 };
 
-// Lets an outsider join by the first of these turns and follow the others. Returns the time of the
-// last one.
-static double outsider_follows(char name, const struct turn_after *turns)
+// Starts a new engine as the outsider `name`, and delivers the beacons of `turns`. Returns the time
+// of the last one.
+static double run_outsider(char name, const struct turn_after *turns)
 {
     double now = 2;
     tear_down();
@@ -1781,11 +1841,11 @@ static double outsider_follows(char name, const struct turn_after *turns)
     return now;
 }
 
-// Returns the outsider that speaks at the end of the cycle; '-': none.
-static char newcomer_after(const struct turn_after *turns)
+// Returns the outsider that sends its beacon within a cycle after `turns`, or '-' if none does.
+static char expected_outsider_after(const struct turn_after *turns)
 {
     for (const char *name = outsiders; *name != '\0'; name++) {
-        double last = outsider_follows(*name, turns);
+        double last = run_outsider(*name, turns);
         forget(s);
         at(s, last + 10);
         if (strstr(transcript(s), " > ping ") != NULL) {
@@ -1795,34 +1855,35 @@ static char newcomer_after(const struct turn_after *turns)
     return '-';
 }
 
-// After the one the same newcomer is expected as after the other, where nothing went wrong.
+// The same outsider must be expected after `turns` as after the undisturbed sequence `plain`.
 static const struct {
     struct turn_after turns[5], plain[5];
-} same_newcomer[] = {
-    // F4: a turn like any other
+} equivalent_runs[] = {
+    // A second turn of the head counts like any other turn (F4).
     {{{0, "h k"}, {8, "h k"}}, {{0, "h k"}, {8, "k h"}}},
-    // F2: n never entered
+    // n loses a collision, so it has not entered the ring (F2).
     {{{0, "h k"}, {8, "n h"}, {1, "k h"}}, {{0, "h k"}, {8, "k h"}}},
-    // nor did it here
+    // n loses a collision, so f is still the node that entered last.
     {{{0, "h k"}, {8, "f h"}, {8, "n f"}, {1, "h f"}}, {{0, "h k"}, {8, "f h"}, {8, "h f"}}},
-    // f was on the ring, but for k's turn
+    // k's turn drops f, but is undone. f's turn is therefore not an entry.
     {{{0, "h k f"}, {8, "k h"}, {1, "f h"}}, {{0, "h k f"}, {8, "f h"}}},
-    // b entered instead
+    // b wins against n, and enters instead.
     {{{0, "h k"}, {8, "n h"}, {1, "b h"}}, {{0, "h k"}, {8, "b h"}}},
-    // n has crossed h
+    // n loses against h's second turn.
     {{{0, "h k"}, {8, "h k"}, {1, "n h"}}, {{0, "h k"}, {8, "h k"}}},
-    // so has b, and entered
+    // b wins against h's second turn and enters, in either order of arrival.
     {{{0, "h k"}, {8, "h k"}, {1, "b h"}}, {{0, "h k"}, {8, "b h"}}},
     {{{0, "h k"}, {8, "b h"}, {1, "h k"}}, {{0, "h k"}, {8, "b h"}}},
-    // F3: turns that were missed
+    // The receiver has missed y's beacon (F3).
     {{{0, "h k"}, {8, "x y h k"}}, {{0, "h k"}, {8, "y h k"}, {8, "x y h"}}},
-    // another's ring, filled up
+    // The receiver adopts another partition's history, and fills it up.
     {{{0, "h k"}, {8, "x y"}}, {{0, "x y h k"}}},
 };
 
-TEST(e1_a_collision_leaves_no_trace_of_the_one_that_lost, .loops = COUNT(same_newcomer))
+TEST(e1_collisions_and_missed_beacons_do_not_change_the_expected_outsider,
+     .loops = COUNT(equivalent_runs))
 {
-    char newcomer = newcomer_after(same_newcomer[_i].turns);
-    ck_assert_int_ne(newcomer, '-');
-    ck_assert_int_eq(newcomer, newcomer_after(same_newcomer[_i].plain));
+    char outsider = expected_outsider_after(equivalent_runs[_i].turns);
+    ck_assert_int_ne(outsider, '-');
+    ck_assert_int_eq(outsider, expected_outsider_after(equivalent_runs[_i].plain));
 }
