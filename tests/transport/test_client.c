@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A client beside a link, on a real mosquitto.
+// Tests the MQTT client of client.h, which a program uses beside its link, on a real mosquitto.
 #include "asyncactor/client.h"
 #include "base/os/clock.h"
 #include "harness/test.h"

@@ -1,5 +1,14 @@
 // SPDX-License-Identifier: MIT
-// Tests what only the local bus has (conform_local.c has the rest), in a directory of its own.
+// Tests the behaviour that is specific to the local bus. conform_local.c tests what all transports
+// have in common.
+//
+// The bus is a directory with a subdirectory PREFIX.GROUP for each group. Each member binds a
+// datagram socket there, named after its incarnation (the number that identifies its process), and
+// keeps its announcement in a file with the suffix ".about".
+//
+// The fixture gives each test an empty directory. Each node is a `struct host` (host.h), which
+// drives one transport and records its callbacks. Incarnations count from 1, so the first node of a
+// test has the socket path_of(bus, "actor.g", 1).
 #include "harness/test.h"
 #include "host.h"
 #include "transports/transports.h"
@@ -18,15 +27,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static char top[] = "/tmp/a-XXXXXX"; // all of a test is in here
-static char bus[64];                 // not made yet when a test starts
+static char top[] = "/tmp/a-XXXXXX"; // holds all files of a test
+static char bus[64];                 // does not exist yet when a test starts
 static const char *prefix;
 static uint64_t incarnations;
-static uint64_t untaken; // messages, as the log says
+static uint64_t undelivered; // the number of messages that the logs report as lost
 
-// --- Tools -------------------------------------------------------------------------------------
+// --- Helpers -----------------------------------------------------------------------------------
 
-// Handles all that is there already.
+// Runs the loops until they have handled the input that is already waiting.
 static void drain(void)
 {
     for (int i = 0; i < 8; i++) {
@@ -34,40 +43,40 @@ static void drain(void)
     }
 }
 
-static void count_untaken(struct host *host, const char *line)
+static void count_undelivered(struct host *host, const char *line)
 {
     const char *count = strstr(line, "not delivered to a reader: ");
     (void)host;
     if (count != NULL) {
-        untaken += strtoull(strchr(count, ':') + 1, NULL, 10);
+        undelivered += strtoull(strchr(count, ':') + 1, NULL, 10);
     }
 }
 
-static int try_open(struct host *n, const char *dir, char *why, size_t size)
+static int try_open(struct host *node, const char *dir, char *why, size_t size)
 {
-    host_prepare(n, &transport_local, "node");
-    n->in_log = count_untaken;
-    n->config.address = dir;
-    n->config.prefix = prefix;
-    n->config.incarnation = ++incarnations;
-    return host_try_open(n, why, size);
+    host_prepare(node, &transport_local, "node");
+    node->in_log = count_undelivered;
+    node->config.address = dir;
+    node->config.prefix = prefix;
+    node->config.incarnation = ++incarnations;
+    return host_try_open(node, why, size);
 }
 
-static void start(struct host *n, const char *dir, const char *group)
+static void start(struct host *node, const char *dir, const char *group)
 {
     char why[256];
-    ck_assert_int_eq(try_open(n, dir, why, sizeof why), 0);
-    host_join(n, group);
+    ck_assert_int_eq(try_open(node, dir, why, sizeof why), 0);
+    host_join(node, group);
 }
 
-static void start_up(struct host *n, const char *group)
+static void start_up(struct host *node, const char *group)
 {
-    start(n, bus, group);
-    RUN_UNTIL(n->ups == 1, SOON_MS);
-    ck_assert_int_eq(n->downs, 0);
+    start(node, bus, group);
+    RUN_UNTIL(node->ups == 1, SOON_MS);
+    ck_assert_int_eq(node->downs, 0);
 }
 
-static void end_all(struct host *nodes, int count)
+static void stop_all(struct host *nodes, int count)
 {
     for (int i = 0; i < count; i++) {
         host_stop(&nodes[i]);
@@ -115,8 +124,8 @@ static mode_t mode_of(const char *path)
     return found.st_mode & 07777;
 }
 
-// All but "." and "..".
-static int entries(const char *path)
+// Returns the number of entries in a directory, without "." and "..".
+static int count_entries(const char *path)
 {
     int count = 0;
     DIR *listing = opendir(path);
@@ -135,9 +144,10 @@ static void set_up(void)
     snprintf(bus, sizeof bus, "%s/bus", top);
     prefix = "actor";
     incarnations = 0;
-    untaken = 0;
+    undelivered = 0;
     ck_assert_ptr_eq(actor_transport_find("local"), &transport_local);
-    ck_assert(!transport_local.proves && !transport_local.echoes); // J3: no lease
+    // The local bus has no server, so it gives no acknowledgements (J3).
+    ck_assert(!transport_local.proves && !transport_local.echoes);
 }
 
 static void tear_down(void)
@@ -150,16 +160,16 @@ static void tear_down(void)
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 30);
 CASE("local");
 
-TEST(joins_a_group_once)
+TEST(second_join_is_refused_and_leave_removes_the_socket)
 {
-    struct host n;
-    start_up(&n, "g");
-    ck_assert_int_eq(host_try_join(&n, "g"), -EALREADY);
-    host_leave(&n, "g");
-    host_leave(&n, "never joined");
-    ck_assert_int_eq(entries(bus), 1);
-    ck_assert_int_eq(entries(group_path("actor.g")), 0);
-    host_stop(&n);
+    struct host node;
+    start_up(&node, "g");
+    ck_assert_int_eq(host_try_join(&node, "g"), -EALREADY);
+    host_leave(&node, "g");
+    host_leave(&node, "never joined");
+    ck_assert_int_eq(count_entries(bus), 1);
+    ck_assert_int_eq(count_entries(group_path("actor.g")), 0);
+    host_stop(&node);
 }
 
 static void write_to(const char *path, const void *bytes, size_t len)
@@ -171,23 +181,25 @@ static void write_to(const char *path, const void *bytes, size_t len)
     close(fd);
 }
 
-// M2: the decoder must see that a packet is too long.
-TEST(hands_on_a_long_packet_as_too_long)
+// M2: the decoder must see that a packet is too long, so the packet is cut to one byte over the
+// limit.
+TEST(oversized_packet_is_delivered_with_a_length_above_the_limit)
 {
     static const char bytes[8192];
-    struct host n;
-    start_up(&n, "g");
+    struct host node;
+    start_up(&node, "g");
     write_to(path_of(bus, "actor.g", 1), bytes, sizeof bytes);
     drain();
-    ck_assert_int_eq(n.messages, 1);
-    ck_assert_uint_eq(n.length, 4097);
-    host_stop(&n);
+    ck_assert_int_eq(node.messages, 1);
+    ck_assert_uint_eq(node.length, 4097);
+    host_stop(&node);
 }
 
-// --- Those that do not read --------------------------------------------------------------------
+// --- Frozen, flooded and dead readers ----------------------------------------------------------
 
-// M3. Enough frozen readers to fill one sending socket's buffer with what they do not read.
-TEST(frozen_readers_cost_the_others_nothing)
+// M3: there are enough frozen readers that their unread packets would fill the buffer of a single
+// sending socket.
+TEST(frozen_readers_cause_no_loss_for_the_others)
 {
     enum { FROZEN = 5, MESSAGES = 600 };
     static const char bytes[4096];
@@ -208,47 +220,48 @@ TEST(frozen_readers_cost_the_others_nothing)
     }
     ck_assert_int_eq(nodes[1].messages, MESSAGES);
     ck_assert_int_eq(nodes[2].messages, MESSAGES);
-    ck_assert_uint_eq(untaken, 1); // M2: one line a minute
+    ck_assert_uint_eq(undelivered, 1); // M2: at most one log line a minute
     ck_assert_ptr_nonnull(strstr(nodes[0].logs, "queue is full"));
-    end_all(nodes, 3);
-    ck_assert_uint_gt(untaken, FROZEN);
+    stop_all(nodes, 3);
+    ck_assert_uint_gt(undelivered, FROZEN);
     for (int i = 0; i < FROZEN; i++) {
         close(frozen[i]);
     }
 }
 
-static void ask_again(struct host *host, const char *group, const void *bytes, size_t len)
+static void send_again(struct host *host, const char *group, const void *bytes, size_t len)
 {
     ck_assert_int_eq(host_send(host->data, group, bytes, len), 0);
 }
 
-TEST(a_flood_leaves_time_for_others)
+TEST(one_loop_iteration_reads_at_most_64_packets_of_a_flood)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
     start_up(&nodes[1], "g");
     drain();
-    nodes[1].in_message = ask_again; // its queue is never empty
+    nodes[1].in_message = send_again; // keeps this node's queue from running empty
     nodes[1].data = &nodes[0];
     host_say(&nodes[0], "g", "x");
     uv_run(&nodes[1].loop, UV_RUN_NOWAIT);
     ck_assert_int_ge(nodes[1].messages, 10);
     ck_assert_int_le(nodes[1].messages, 64);
     nodes[1].in_message = NULL;
-    end_all(nodes, 2);
+    stop_all(nodes, 2);
 }
 
-// Takes part until it is killed. The loops of other hosts are the parent's.
-static void live_as_child(int ready)
+// Runs a member with the incarnation 0xdead1 until it is killed. It runs only its own loop, because
+// the other hosts' loops belong to the parent process.
+static void run_child_member(int ready)
 {
-    struct host n;
+    struct host node;
     incarnations = 0xdead0;
-    start(&n, bus, "g");
-    while (!n.is_up) {
-        uv_run(&n.loop, UV_RUN_ONCE);
+    start(&node, bus, "g");
+    while (!node.is_up) {
+        uv_run(&node.loop, UV_RUN_ONCE);
     }
     ck_assert_int_eq(write(ready, "!", 1), 1);
-    uv_run(&n.loop, UV_RUN_DEFAULT);
+    uv_run(&node.loop, UV_RUN_DEFAULT);
 }
 
 static pid_t spawn_member(void)
@@ -258,7 +271,7 @@ static pid_t spawn_member(void)
     ck_assert_int_eq(pipe(ready), 0);
     pid_t child = fork();
     if (child == 0) {
-        live_as_child(ready[1]);
+        run_child_member(ready[1]);
         _exit(1);
     }
     close(ready[1]);
@@ -274,21 +287,21 @@ static void kill_member(pid_t child)
     ck_assert(exists(path_of(bus, "actor.g", 0xdead1)));
 }
 
-TEST(sending_clears_away_a_dead_members_socket)
+TEST(send_removes_the_socket_of_a_dead_member)
 {
-    struct host n;
-    start_up(&n, "g");
+    struct host node;
+    start_up(&node, "g");
     pid_t child = spawn_member();
-    host_say(&n, "g", "x");
+    host_say(&node, "g", "x");
     ck_assert(exists(path_of(bus, "actor.g", 0xdead1)));
     kill_member(child);
-    host_say(&n, "g", "x");
+    host_say(&node, "g", "x");
     ck_assert(!exists(path_of(bus, "actor.g", 0xdead1)));
-    ck_assert_uint_eq(untaken, 0);
-    host_stop(&n);
+    ck_assert_uint_eq(undelivered, 0);
+    host_stop(&node);
 }
 
-TEST(joining_clears_away_a_dead_members_socket_and_nothing_else)
+TEST(join_removes_the_socket_of_a_dead_member_and_nothing_else)
 {
     struct host nodes[2];
     char foreign[300];
@@ -301,80 +314,81 @@ TEST(joining_clears_away_a_dead_members_socket_and_nothing_else)
     ck_assert(exists(path_of(bus, "actor.g", 1)));
     ck_assert(exists(path_of(bus, "actor.g", 2)));
     ck_assert(exists(foreign));
-    ck_assert_int_eq(nodes[0].messages, 0); // the probe is not seen
-    end_all(nodes, 2);
-    ck_assert_int_eq(entries(group_path("actor.g")), 1);
+    // The probe for dead sockets is not delivered as a message.
+    ck_assert_int_eq(nodes[0].messages, 0);
+    stop_all(nodes, 2);
+    ck_assert_int_eq(count_entries(group_path("actor.g")), 1);
 }
 
 // --- Directories -------------------------------------------------------------------------------
 
-TEST(makes_private_directories)
+TEST(new_directories_and_sockets_are_private_whatever_the_umask)
 {
-    struct host n;
+    struct host node;
     mode_t old = umask(0);
-    start_up(&n, "g");
+    start_up(&node, "g");
     umask(old);
     ck_assert_uint_eq(mode_of(bus), 0700);
     ck_assert_uint_eq(mode_of(group_path("actor.g")), 0700);
     ck_assert_uint_eq(mode_of(path_of(bus, "actor.g", 1)), 0600);
-    host_stop(&n);
+    host_stop(&node);
     ck_assert(!exists(path_of(bus, "actor.g", 1)));
 }
 
-TEST(shares_what_its_owner_shares_with_a_group)
+TEST(group_writable_bus_gets_group_writable_directories_and_sockets)
 {
-    struct host n;
+    struct host node;
     ck_assert_int_eq(mkdir(bus, 0700), 0);
     ck_assert_int_eq(chmod(bus, 02770), 0);
-    start_up(&n, "g");
+    start_up(&node, "g");
     ck_assert_uint_eq(mode_of(group_path("actor.g")), 02770);
     ck_assert_uint_eq(mode_of(path_of(bus, "actor.g", 1)), 0660);
-    host_stop(&n);
+    host_stop(&node);
 }
 
-// The reason is told once, though it is tried again after 1 s and after 3 s.
-TEST(tells_why_it_is_down_and_comes_up_by_itself)
+// The transport tries again after 1 s and after 3 s, but reports the reason only once.
+TEST(missing_parent_directory_is_reported_once_and_retried)
 {
-    struct host n;
+    struct host node;
     char dir[128], parent[64];
     snprintf(parent, sizeof parent, "%s/parent", top);
     snprintf(dir, sizeof dir, "%s/bus", parent);
-    start(&n, dir, "g");
-    RUN_UNTIL(n.downs == 1, SOON_MS);
-    ck_assert_ptr_nonnull(strstr(n.reasons, "/parent/bus: cannot be created: No such file"));
-    ck_assert_ptr_nonnull(strstr(n.reasons, "use local:DIR"));
-    ck_assert_int_eq(host_send(&n, "g", "x", 1), -ENOTCONN);
+    start(&node, dir, "g");
+    RUN_UNTIL(node.downs == 1, SOON_MS);
+    ck_assert_ptr_nonnull(strstr(node.reasons, "/parent/bus: cannot be created: No such file"));
+    ck_assert_ptr_nonnull(strstr(node.reasons, "use local:DIR"));
+    ck_assert_int_eq(host_send(&node, "g", "x", 1), -ENOTCONN);
     hosts_run_for(1500);
     ck_assert_int_eq(mkdir(parent, 0700), 0);
-    RUN_UNTIL(n.ups == 1, SOON_MS);
-    ck_assert_int_eq(n.downs, 1);
-    host_stop(&n);
+    RUN_UNTIL(node.ups == 1, SOON_MS);
+    ck_assert_int_eq(node.downs, 1);
+    host_stop(&node);
 }
 
-TEST(tells_each_new_reason)
+TEST(each_new_down_reason_is_reported)
 {
-    struct host n;
-    start_up(&n, "g");
+    struct host node;
+    start_up(&node, "g");
     ck_assert(remove_tree(bus));
     make_file(bus);
-    RUN_UNTIL(n.downs == 2, SOON_MS);
-    ck_assert_ptr_nonnull(strstr(n.reasons, "was removed"));
-    ck_assert_ptr_nonnull(strstr(n.reasons, "is not a directory"));
-    host_stop(&n);
+    RUN_UNTIL(node.downs == 2, SOON_MS);
+    ck_assert_ptr_nonnull(strstr(node.reasons, "was removed"));
+    ck_assert_ptr_nonnull(strstr(node.reasons, "is not a directory"));
+    host_stop(&node);
 }
 
-static void check_refused(const char *dir, const char *sentence)
+static void check_refused(const char *dir, const char *expected_text)
 {
-    struct host n;
-    start(&n, dir, "g");
-    RUN_UNTIL(n.downs == 1, SOON_MS);
-    ck_assert_ptr_nonnull(strstr(n.reasons, sentence));
-    ck_assert_int_eq(strncmp(n.reasons, top, strlen(top)), 0);
-    ck_assert_int_eq(n.ups, 0);
-    host_stop(&n);
+    struct host node;
+    start(&node, dir, "g");
+    RUN_UNTIL(node.downs == 1, SOON_MS);
+    ck_assert_ptr_nonnull(strstr(node.reasons, expected_text));
+    ck_assert_int_eq(strncmp(node.reasons, top, strlen(top)), 0);
+    ck_assert_int_eq(node.ups, 0);
+    host_stop(&node);
 }
 
-TEST(refuses_a_directory_that_is_not_safe)
+TEST(world_writable_directory_symlink_or_file_is_refused_as_bus)
 {
     char link[64], slash[65];
     snprintf(link, sizeof link, "%s/link", top);
@@ -394,7 +408,8 @@ TEST(refuses_a_directory_that_is_not_safe)
     check_refused(bus, "is not a directory");
 }
 
-TEST(refuses_another_users_directory)
+// This test needs root, and checks nothing when another user runs it.
+TEST(directory_of_another_user_is_refused)
 {
     if (geteuid() != 0) {
         return;
@@ -420,40 +435,40 @@ static const char *long_dir(size_t length)
     return dir;
 }
 
-TEST(refuses_what_has_no_room_for_a_sockets_name)
+TEST(path_too_long_for_a_socket_name_is_refused)
 {
-    struct host n;
+    struct host node;
     char why[512];
     // DIR + "/actor.g" + "/." + 16 digits = 107 bytes
-    ck_assert_int_eq(try_open(&n, long_dir(81), why, sizeof why), 0);
-    ck_assert_int_eq(host_try_join(&n, "gg"), -ENAMETOOLONG);
-    ck_assert_ptr_nonnull(strstr(n.logs, "108 bytes, but the limit is 107"));
-    host_join(&n, "g");
-    RUN_UNTIL(n.ups == 1, SOON_MS);
-    host_stop(&n);
-    ck_assert_int_eq(try_open(&n, long_dir(82), why, sizeof why), -ENAMETOOLONG);
+    ck_assert_int_eq(try_open(&node, long_dir(81), why, sizeof why), 0);
+    ck_assert_int_eq(host_try_join(&node, "gg"), -ENAMETOOLONG);
+    ck_assert_ptr_nonnull(strstr(node.logs, "108 bytes, but the limit is 107"));
+    host_join(&node, "g");
+    RUN_UNTIL(node.ups == 1, SOON_MS);
+    host_stop(&node);
+    ck_assert_int_eq(try_open(&node, long_dir(82), why, sizeof why), -ENAMETOOLONG);
     ck_assert_ptr_nonnull(strstr(why, "108 bytes, but the limit is 107"));
-    host_stop(&n);
-    ck_assert_int_eq(try_open(&n, long_dir(180), why, sizeof why), -ENAMETOOLONG);
+    host_stop(&node);
+    ck_assert_int_eq(try_open(&node, long_dir(180), why, sizeof why), -ENAMETOOLONG);
     ck_assert_ptr_nonnull(strstr(why, "206 bytes, but the limit is 107"));
-    host_stop(&n);
+    host_stop(&node);
 }
 
-TEST(chooses_a_directory_by_the_environment)
+TEST(default_bus_is_in_xdg_runtime_dir)
 {
-    struct host n;
+    struct host node;
     char expected[64];
     snprintf(expected, sizeof expected, "%s/actord", top);
     setenv("XDG_RUNTIME_DIR", top, 1);
-    start(&n, "", "g");
-    RUN_UNTIL(n.ups == 1, SOON_MS);
+    start(&node, "", "g");
+    RUN_UNTIL(node.ups == 1, SOON_MS);
     ck_assert(exists(path_of(expected, "actor.g", 1)));
-    host_stop(&n);
+    host_stop(&node);
 }
 
 // --- Names -------------------------------------------------------------------------------------
 
-// 64 bytes
+// A group name of the maximum length, 64 bytes.
 static const char longest[] = "\xc3\xa4\xc3\xb6\xc3\xbc\xc3\x9f\xc3\xa4\xc3\xb6\xc3\xbc\xc3\x9f"
                               "\xc3\xa4\xc3\xb6\xc3\xbc\xc3\x9f\xc3\xa4\xc3\xb6\xc3\xbc\xc3\x9f"
                               "\xc3\xa4\xc3\xb6\xc3\xbc\xc3\x9f\xc3\xa4\xc3\xb6\xc3\xbc\xc3\x9f"
@@ -462,7 +477,7 @@ static const char longest[] = "\xc3\xa4\xc3\xb6\xc3\xbc\xc3\x9f\xc3\xa4\xc3\xb6\
 static const char *const odd_names[] = {
     "..", ".", "a/b", "../x", "%", "a%2Fb", "a b", "gw.example.org", "\x01", longest};
 
-TEST(takes_any_name_and_stays_in_its_directory, .loops = 2)
+TEST(odd_group_names_work_and_stay_inside_the_bus_directory, .loops = 2)
 {
     enum { NAMES = sizeof odd_names / sizeof *odd_names };
     struct host nodes[2];
@@ -479,12 +494,12 @@ TEST(takes_any_name_and_stays_in_its_directory, .loops = 2)
         ck_assert_int_eq(nodes[1].messages, i + 1);
         ck_assert_str_eq(nodes[1].group, odd_names[i]);
     }
-    ck_assert_int_eq(entries(bus), NAMES);
-    ck_assert_int_eq(entries(top), 1);
-    end_all(nodes, 2);
+    ck_assert_int_eq(count_entries(bus), NAMES);
+    ck_assert_int_eq(count_entries(top), 1);
+    stop_all(nodes, 2);
 }
 
-TEST(keeps_prefixes_apart)
+TEST(dots_in_prefix_and_group_do_not_merge_two_groups)
 {
     struct host nodes[2];
     prefix = "a.b";
@@ -495,10 +510,10 @@ TEST(keeps_prefixes_apart)
     drain();
     ck_assert_int_eq(nodes[1].messages, 0);
     ck_assert(exists(path_of(bus, "a.b.c", 2)));
-    end_all(nodes, 2);
+    stop_all(nodes, 2);
 }
 
-// --- Changes while it runs ---------------------------------------------------------------------
+// --- Changes to the directory while the link is up ---------------------------------------------
 
 static void check_rebuilt(struct host nodes[2], int ups_of_other)
 {
@@ -509,10 +524,10 @@ static void check_rebuilt(struct host nodes[2], int ups_of_other)
     host_say(&nodes[1], "g", "back");
     drain();
     ck_assert_str_eq(nodes[0].first, "back");
-    end_all(nodes, 2);
+    stop_all(nodes, 2);
 }
 
-TEST(rebuilds_a_socket_that_was_removed)
+TEST(removed_socket_is_created_again)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
@@ -521,7 +536,7 @@ TEST(rebuilds_a_socket_that_was_removed)
     check_rebuilt(nodes, 1);
 }
 
-TEST(rebuilds_a_directory_that_was_removed)
+TEST(removed_bus_directory_is_created_again)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
@@ -531,45 +546,46 @@ TEST(rebuilds_a_directory_that_was_removed)
     check_rebuilt(nodes, 2);
 }
 
-// A watch does not see that a directory above it moves; the next message does.
-TEST(notices_at_a_message_that_its_directory_has_moved)
+// An inotify watch does not report that a parent directory has moved, so only the next send notices
+// it.
+TEST(moved_bus_directory_is_noticed_at_the_next_send)
 {
-    struct host n;
+    struct host node;
     char moved[64];
     snprintf(moved, sizeof moved, "%s/moved", top);
-    start_up(&n, "g");
-    host_join(&n, "h");
+    start_up(&node, "g");
+    host_join(&node, "h");
     drain();
     ck_assert_int_eq(rename(bus, moved), 0);
-    ck_assert_int_eq(host_send(&n, "g", "x", 1), -ENOENT);
-    ck_assert_int_eq(n.downs, 0); // news come from the loop alone
-    RUN_UNTIL(n.ups == 2, SOON_MS);
-    ck_assert_int_eq(n.downs, 1);
+    ck_assert_int_eq(host_send(&node, "g", "x", 1), -ENOENT);
+    ck_assert_int_eq(node.downs, 0); // callbacks come only from the loop
+    RUN_UNTIL(node.ups == 2, SOON_MS);
+    ck_assert_int_eq(node.downs, 1);
     ck_assert(exists(path_of(bus, "actor.g", 1)));
     ck_assert(exists(path_of(bus, "actor.h", 1)));
-    host_stop(&n);
+    host_stop(&node);
 }
 
 TEST(a_group_that_cannot_be_joined_takes_the_link_down)
 {
-    struct host n;
-    start_up(&n, "g");
+    struct host node;
+    start_up(&node, "g");
     make_file(group_path("actor.h"));
-    host_join(&n, "h");
-    ck_assert_int_eq(n.downs, 0);
-    RUN_UNTIL(n.downs == 1, SOON_MS);
-    ck_assert_ptr_nonnull(strstr(n.reasons, "/actor.h: is not a directory"));
+    host_join(&node, "h");
+    ck_assert_int_eq(node.downs, 0);
+    RUN_UNTIL(node.downs == 1, SOON_MS);
+    ck_assert_ptr_nonnull(strstr(node.reasons, "/actor.h: is not a directory"));
     unlink(group_path("actor.h"));
-    RUN_UNTIL(n.ups == 2, SOON_MS);
-    host_say(&n, "h", "x");
-    host_stop(&n);
+    RUN_UNTIL(node.ups == 2, SOON_MS);
+    host_say(&node, "h", "x");
+    host_stop(&node);
 }
 
-TEST(never_takes_the_place_of_a_living_member)
+TEST(socket_of_a_living_member_is_never_replaced)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
-    incarnations--;
+    incarnations--; // the second node gets the first one's socket name
     start(&nodes[1], bus, "g");
     RUN_UNTIL(nodes[1].downs == 1, SOON_MS);
     ck_assert_ptr_nonnull(strstr(nodes[1].reasons, "File exists"));
@@ -578,12 +594,13 @@ TEST(never_takes_the_place_of_a_living_member)
     ck_assert_int_eq(nodes[1].closeds, 1);
     ck_assert(exists(path_of(bus, "actor.g", 1)));
     ck_assert_int_eq(nodes[0].downs, 0);
-    end_all(nodes, 2);
+    stop_all(nodes, 2);
 }
 
-// --- Who is there ------------------------------------------------------------------------------
+// --- Presence ----------------------------------------------------------------------------------
 
-// A member by hand, until its socket, which is returned, is closed.
+// Creates a member's socket and announcement without a transport. Returns the socket; the member
+// counts as alive until that is closed.
 static int make_member(const char *group, uint64_t member, const char *name)
 {
     char ready[300], unready[300];
@@ -600,20 +617,21 @@ static int make_member(const char *group, uint64_t member, const char *name)
     return fd;
 }
 
-TEST(a_send_that_finds_a_dead_member_leaves_the_news_to_the_loop)
+// The host fails the test if peer() is called inside send(), or inside join() in the next test.
+TEST(dead_member_found_by_a_send_is_reported_from_the_loop)
 {
-    struct host n;
-    start_up(&n, "g");
+    struct host node;
+    start_up(&node, "g");
     int fd = make_member("actor.g", 0xa, "a");
-    RUN_UNTIL(strcmp(n.peers, "+g/a {}\n") == 0, SOON_MS);
+    RUN_UNTIL(strcmp(node.peers, "+g/a {}\n") == 0, SOON_MS);
     close(fd);
-    host_say(&n, "g", "x");
+    host_say(&node, "g", "x");
     ck_assert(!exists(path_of(bus, "actor.g", 0xa)));
-    RUN_UNTIL(strcmp(n.peers, "+g/a {}\n-g/a \n") == 0, SOON_MS);
-    host_stop(&n);
+    RUN_UNTIL(strcmp(node.peers, "+g/a {}\n-g/a \n") == 0, SOON_MS);
+    host_stop(&node);
 }
 
-TEST(a_join_leaves_it_to_the_loop_who_is_there)
+TEST(members_found_by_a_join_are_reported_from_the_loop)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
@@ -621,39 +639,39 @@ TEST(a_join_leaves_it_to_the_loop_who_is_there)
     ck_assert_int_eq(host_announce(&nodes[1], "{}"), 0);
     host_join(&nodes[0], "h");
     RUN_UNTIL(strcmp(nodes[0].peers, "+h/node {}\n") == 0, SOON_MS);
-    end_all(nodes, 2);
+    stop_all(nodes, 2);
 }
 
-// More news than the kernel keeps for this process; each rename is two.
-static void overflow_news(const char *group)
+// Causes more inotify events than the kernel queues. Each rename causes two.
+static void overflow_inotify_queue(const char *group)
 {
     char first[128], second[128], digits[16];
     FILE *limit = fopen("/proc/sys/fs/inotify/max_queued_events", "r");
     ck_assert_ptr_nonnull(limit);
     ck_assert_ptr_nonnull(fgets(digits, sizeof digits, limit));
     fclose(limit);
-    const unsigned long most = strtoul(digits, NULL, 10);
-    ck_assert_uint_gt(most, 0);
+    const unsigned long max_events = strtoul(digits, NULL, 10);
+    ck_assert_uint_gt(max_events, 0);
     snprintf(first, sizeof first, "%s/%s/x", bus, group);
     snprintf(second, sizeof second, "%s/%s/y", bus, group);
     fclose(fopen(first, "w"));
-    for (unsigned long i = 0; i <= most / 4; i++) {
+    for (unsigned long i = 0; i <= max_events / 4; i++) {
         ck_assert_int_eq(rename(first, second), 0);
         ck_assert_int_eq(rename(second, first), 0);
     }
     unlink(first);
 }
 
-TEST(finds_who_came_while_the_kernel_dropped_the_news)
+TEST(member_that_arrives_during_an_inotify_overflow_is_found)
 {
-    struct host n;
-    start_up(&n, "g");
+    struct host node;
+    start_up(&node, "g");
     hosts_run_for(10);
-    overflow_news("actor.g");
+    overflow_inotify_queue("actor.g");
     int fd = make_member("actor.g", 0xa, "a");
-    RUN_UNTIL(strcmp(n.peers, "+g/a {}\n") == 0, SOON_MS);
+    RUN_UNTIL(strcmp(node.peers, "+g/a {}\n") == 0, SOON_MS);
     close(fd);
-    host_stop(&n);
+    host_stop(&node);
 }
 
 static void send_inside_peer(struct host *host)
@@ -666,58 +684,59 @@ static void leave_inside_peer(struct host *host)
     host_leave(host, "g");
 }
 
-// Two are dead at once, and when the first is told of, the host finds or forgets the second.
-static void check_two_dead(void (*in_peer)(struct host *host), int told)
+// Two members die at once, and `in_peer` runs when the first is reported. A send there finds the
+// second dead member, and a leave forgets it. `reported` is the expected number of notifications.
+static void check_two_dead(void (*in_peer)(struct host *host), int reported)
 {
-    struct host n;
+    struct host node;
     char about[300];
-    start_up(&n, "g");
+    start_up(&node, "g");
     int one = make_member("actor.g", 0xa, "a"), other = make_member("actor.g", 0xb, "b");
-    RUN_UNTIL(contains(n.peers, "+g/a {}\n") && contains(n.peers, "+g/b {}\n"), SOON_MS);
-    n.peers[0] = '\0';
-    n.in_peer = in_peer;
+    RUN_UNTIL(contains(node.peers, "+g/a {}\n") && contains(node.peers, "+g/b {}\n"), SOON_MS);
+    node.peers[0] = '\0';
+    node.in_peer = in_peer;
     close(one);
     close(other);
     snprintf(about, sizeof about, "%s.about", path_of(bus, "actor.g", 0xa));
     unlink(about);
-    RUN_UNTIL(contains(n.peers, "-g/a") + contains(n.peers, "-g/b") == told, SOON_MS);
+    RUN_UNTIL(contains(node.peers, "-g/a") + contains(node.peers, "-g/b") == reported, SOON_MS);
     drain();
-    ck_assert_uint_eq(strlen(n.peers), strlen("-g/a \n") * (size_t)told);
-    host_stop(&n);
+    ck_assert_uint_eq(strlen(node.peers), strlen("-g/a \n") * (size_t)reported);
+    host_stop(&node);
 }
 
-TEST(may_be_sent_to_inside_peer)
+TEST(send_inside_peer_callback_finds_the_second_dead_member)
 {
     check_two_dead(send_inside_peer, 2);
 }
 
-TEST(may_be_left_inside_peer)
+TEST(leave_inside_peer_callback_ends_the_notifications)
 {
     check_two_dead(leave_inside_peer, 1);
 }
 
-// --- The end -----------------------------------------------------------------------------------
+// --- Closing -----------------------------------------------------------------------------------
 
 static void close_orderly(struct host *host)
 {
     host_close(host, true);
 }
 
-TEST(may_be_closed_inside_down_and_before_the_first_news)
+TEST(close_works_inside_down_callback_and_before_any_callback)
 {
-    struct host n;
+    struct host node;
     make_file(bus);
-    start(&n, bus, "g");
-    n.in_down = close_orderly;
-    RUN_UNTIL(n.closeds == 1, SOON_MS);
-    ck_assert_int_eq(n.downs, 1);
-    host_stop(&n);
-    start(&n, bus, "g");
-    host_stop(&n);
-    ck_assert_int_eq(n.ups + n.downs, 0);
+    start(&node, bus, "g");
+    node.in_down = close_orderly;
+    RUN_UNTIL(node.closeds == 1, SOON_MS);
+    ck_assert_int_eq(node.downs, 1);
+    host_stop(&node);
+    start(&node, bus, "g");
+    host_stop(&node);
+    ck_assert_int_eq(node.ups + node.downs, 0);
 }
 
-TEST(may_be_closed_inside_peer)
+TEST(close_inside_peer_callback_ends_the_notifications)
 {
     struct host nodes[2];
     start_up(&nodes[0], "g");
@@ -729,5 +748,5 @@ TEST(may_be_closed_inside_peer)
     ck_assert_int_eq(nodes[1].ups, 0);
     close(one);
     close(other);
-    end_all(nodes, 2);
+    stop_all(nodes, 2);
 }

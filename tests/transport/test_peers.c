@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Three actors on the transport of examples/peers.c, through the public face of the library alone:
-// each leads in its turn, and when the one that leads is gone, the next takes over.
+// Tests the example transport, examples/peers.c, through the library's public API alone. Three
+// nodes run on their own loopback addresses, and each lists the other two.
 #include "asyncactor/actor.h"
 #include "examples/peers.h"
 #include "harness/test.h"
@@ -12,7 +12,7 @@
 enum { NODES = 3, WITHIN_MS = 10000 };
 
 struct node {
-    struct actor_link *link; // NULL: it is gone
+    struct actor_link *link; // NULL: the node has stopped
     struct actor *actor;
     int tags;
 };
@@ -66,8 +66,8 @@ static void run_links(void)
     int wait_ms = 10;
     for (int i = 0; i < NODES; i++) {
         if (nodes[i].link != NULL) {
-            int its_ms = actor_link_timeout_ms(nodes[i].link);
-            wait_ms = its_ms >= 0 && its_ms < wait_ms ? its_ms : wait_ms;
+            int link_ms = actor_link_timeout_ms(nodes[i].link);
+            wait_ms = link_ms >= 0 && link_ms < wait_ms ? link_ms : wait_ms;
             polls[count++] = (struct pollfd){.fd = actor_link_fd(nodes[i].link), .events = POLLIN};
         }
     }
@@ -79,7 +79,7 @@ static void run_links(void)
     }
 }
 
-// The one that is tagged now, or NULL; never two.
+// Returns the turn holder, or NULL. Fails the test if two nodes hold the turn.
 static struct node *holder(void)
 {
     struct node *found = NULL;
@@ -105,23 +105,23 @@ static struct node *holder(void)
 FIXTURE(.timeout_s = 60);
 CASE("peers");
 
-TEST(takes_turns_and_survives_its_leader)
+TEST(nodes_take_turns_and_continue_after_the_holder_stops)
 {
     port = free_port(SOCK_DGRAM);
     for (int i = 0; i < NODES; i++) {
         start_node(i);
     }
     RUN_LINKS_UNTIL(nodes[0].tags > 0 && nodes[1].tags > 0 && nodes[2].tags > 0);
-    struct node *leader;
-    RUN_LINKS_UNTIL((leader = holder()) != NULL);
-    stop_node(leader);
+    struct node *first_holder;
+    RUN_LINKS_UNTIL((first_holder = holder()) != NULL);
+    stop_node(first_holder);
     RUN_LINKS_UNTIL(holder() != NULL);
     for (int i = 0; i < NODES; i++) {
         stop_node(&nodes[i]);
     }
 }
 
-TEST(refuses_what_is_no_list_of_peers)
+TEST(url_without_a_port_or_a_valid_peer_list_is_refused)
 {
     static const char *const urls[] = {"peers://127.0.0.1:7001", "peers://127.0.0.1?to=127.0.0.2",
                                        "peers://127.0.0.1:7001?to=localhost",

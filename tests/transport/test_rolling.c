@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Tests a rolling upgrade: three members have an object of their own, and each is replaced by a
-// program that knows one more command. Real stores and connections, in one process.
+// Tests a rolling upgrade of a strict group. Three members share an object that their program
+// defines, and each in turn is replaced by a program that knows one more command.
+//
+// The members run in one process, with real stores and connections. The fixture creates the
+// directory for the stores and the local bus.
 #include <asyncactor/strict.h>
 
 #include <stdio.h>
@@ -11,13 +14,13 @@
 
 #include "harness/test.h"
 
-enum { MEMBERS = 3, PATIENCE_S = 30 };
+enum { MEMBERS = 3, TIMEOUT_S = 30 };
 
 static char dir[] = "/tmp/a-XXXXXX";
 
 // --- The object: a number ------------------------------------------------------------------------
 
-// Version 0 knows [add], which adds 1. Version 1 knows [double], too.
+// Version 0 knows the command "add", which adds 1. Version 1 also knows "double".
 static int apply(void *object, int version, const void *command, size_t len, void *answer,
                  size_t *answer_len)
 {
@@ -70,7 +73,7 @@ struct node {
 };
 
 static struct node nodes[MEMBERS];
-static int result;
+static int result; // of the last call; ACTOR_UNKNOWN - 1 while it is pending
 
 static void on_event(void *context, struct actor *actor, const struct actor_event *event)
 {
@@ -81,19 +84,19 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     }
 }
 
-static void start(int place, int version)
+static void start(int member, int version)
 {
-    struct node *node = &nodes[place];
+    struct node *node = &nodes[member];
     struct actor_link_config *link = actor_link_config_new();
     struct actor_config *group = actor_config_new();
     struct actor_strict_config *strict = actor_strict_config_new();
     char text[200];
     *node = (struct node){.number = 0};
-    snprintf(text, sizeof text, "node-%d", place);
+    snprintf(text, sizeof text, "node-%d", member);
     ck_assert_int_eq(actor_link_config_set_name(link, text), ACTOR_OK);
     snprintf(text, sizeof text, "local:%s", dir);
     ck_assert_int_eq(actor_link_config_set_url(link, text), ACTOR_OK);
-    snprintf(text, sizeof text, "%s/%d.db", dir, place);
+    snprintf(text, sizeof text, "%s/%d.db", dir, member);
     ck_assert_int_eq(actor_strict_config_set_store(strict, text), ACTOR_OK);
     ck_assert_int_eq(actor_strict_config_set_expect(strict, MEMBERS), ACTOR_OK);
     ck_assert_int_eq(actor_strict_config_set_election(strict, 300000000), ACTOR_OK);
@@ -109,14 +112,14 @@ static void start(int place, int version)
     actor_link_config_free(link);
 }
 
-static void turn(void)
+static void run_loops(void)
 {
     for (int i = 0; i < MEMBERS; i++) {
         if (nodes[i].link != NULL) {
             uv_run(actor_link_loop(nodes[i].link), UV_RUN_NOWAIT);
         }
     }
-    nanosleep(&(struct timespec){.tv_nsec = 200000}, NULL); // the disk's thread works, too
+    nanosleep(&(struct timespec){.tv_nsec = 200000}, NULL); // lets the disk's thread run
 }
 
 static void on_closed(void *context)
@@ -124,13 +127,13 @@ static void on_closed(void *context)
     *(bool *)context = true;
 }
 
-static void stop(int place)
+static void stop(int member)
 {
-    struct node *node = &nodes[place];
+    struct node *node = &nodes[member];
     actor_strict_on_closed(node->strict, on_closed, &node->is_closed);
     actor_strict_free(node->strict);
     while (!node->is_closed) {
-        turn();
+        run_loops();
     }
     actor_free(node->actor);
     actor_link_free(node->link);
@@ -148,32 +151,33 @@ static void on_answer(void *context, int what, const void *answer, size_t len, u
     result = what;
 }
 
-static int64_t call(int place, const char *operation)
+static int64_t call(int member, const char *operation)
 {
     int64_t value = -1;
     result = ACTOR_UNKNOWN - 1;
-    ck_assert_int_eq(actor_call(nodes[place].strict, "number", operation, NULL, 0,
-                                PATIENCE_S * INT64_C(1000000000), on_answer, &value),
+    ck_assert_int_eq(actor_call(nodes[member].strict, "number", operation, NULL, 0,
+                                TIMEOUT_S * INT64_C(1000000000), on_answer, &value),
                      ACTOR_OK);
     while (result == ACTOR_UNKNOWN - 1) {
-        turn();
+        run_loops();
     }
     return value;
 }
 
-// Says no as long as a member is not known to have the new program.
-static void set_version(int place, unsigned version)
+// Raises the group's version. The request is repeated, because it is refused until every member is
+// known to run the new program.
+static void set_version(int member, unsigned version)
 {
-    int64_t nothing;
-    time_t end = time(NULL) + PATIENCE_S;
+    int64_t unused;
+    time_t end = time(NULL) + TIMEOUT_S;
     result = ACTOR_UNKNOWN - 1;
-    while (actor_strict_set_version(nodes[place].strict, version, PATIENCE_S * INT64_C(1000000000),
-                                    on_answer, &nothing) != ACTOR_OK) {
+    while (actor_strict_set_version(nodes[member].strict, version, TIMEOUT_S * INT64_C(1000000000),
+                                    on_answer, &unused) != ACTOR_OK) {
         ck_assert_msg(time(NULL) < end, "the members do not say that they know the version");
-        turn();
+        run_loops();
     }
     while (result == ACTOR_UNKNOWN - 1) {
-        turn();
+        run_loops();
     }
     ck_assert_int_eq(result, ACTOR_DONE);
 }
@@ -187,16 +191,16 @@ static void remove_dir(void)
 {
     char command[64];
     snprintf(command, sizeof command, "rm -r %s", dir);
-    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): the test's own name
+    ck_assert_int_eq(system(command), 0); // the test builds this command
 }
 
 FIXTURE(.set_up = make_dir, .tear_down = remove_dir, .is_unchecked = true,
-        .timeout_s = 2 * PATIENCE_S);
+        .timeout_s = 2 * TIMEOUT_S);
 CASE("strict groups");
 
 TEST(programs_are_replaced_one_by_one)
 {
-    int64_t sum = 0, nothing;
+    int64_t sum = 0, unused;
     for (int i = 0; i < MEMBERS; i++) {
         start(i, 0);
     }
@@ -204,21 +208,21 @@ TEST(programs_are_replaced_one_by_one)
         ck_assert_int_eq(call(i, "add"), ++sum);
     }
     for (int i = 0; i < MEMBERS; i++) {
-        ck_assert_int_eq(actor_strict_set_version(nodes[i].strict, 1, 0, on_answer, &nothing),
+        ck_assert_int_eq(actor_strict_set_version(nodes[i].strict, 1, 0, on_answer, &unused),
                          ACTOR_EINVAL);
         stop(i);
         ck_assert_int_eq(call((i + 1) % MEMBERS, "add"), ++sum); // the two others go on
         start(i, 1);
         ck_assert_int_eq(call(i, "add"), ++sum);
         call(i, "double");
-        ck_assert_int_eq(result, ACTOR_BAD); // not yet
+        ck_assert_int_eq(result, ACTOR_BAD); // the group still has version 0
     }
     set_version(1, 1);
     for (int i = 0; i < MEMBERS; i++) {
         sum *= 2;
         ck_assert_int_eq(call(i, "double"), sum);
     }
-    for (int i = 0; i < MEMBERS; i++) { // all at one time
+    for (int i = 0; i < MEMBERS; i++) { // all members restart together
         stop(i);
     }
     for (int i = 0; i < MEMBERS; i++) {
@@ -236,7 +240,7 @@ TEST(programs_are_replaced_one_by_one)
 TEST(a_snapshot_that_fails_to_load_stops_the_member_with_the_cause)
 {
     char store[64];
-    time_t end = time(NULL) + PATIENCE_S;
+    time_t end = time(NULL) + TIMEOUT_S;
     for (int i = 0; i < MEMBERS; i++) {
         start(i, 1);
     }
@@ -247,7 +251,7 @@ TEST(a_snapshot_that_fails_to_load_stops_the_member_with_the_cause)
     start(2, 2);
     while (nodes[2].failure[0] == '\0') {
         ck_assert_msg(time(NULL) < end, "the member does not fail");
-        turn();
+        run_loops();
     }
     ck_assert_ptr_nonnull(strstr(nodes[2].failure, "cannot load the leader's snapshot"));
     stop(2);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Links that run on threads of their own, on the local bus: events that are fetched by a slow
-// program, calls from other threads, and a process that is stopped between a look at its turn and
-// the deed.
+// Tests links that run on their own threads: a slow program that fetches events, calls from other
+// threads, and a process that is stopped while it checks whether it holds the turn.
+//
+// The nodes use the public API on a local bus, for which the fixture creates a directory.
 #include "asyncactor/strict.h"
 #include "harness/test.h"
 
@@ -43,10 +44,10 @@ static void tear_down(void)
 {
     char command[100];
     snprintf(command, sizeof command, "rm -r %s", directory);
-    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): of this test's own words
+    ck_assert_int_eq(system(command), 0); // the test builds this command
 }
 
-// A node in group "g", where turns are as short as they may be.
+// A node in the group "g", with a cycle of only 200 ms.
 struct node {
     struct actor_link *link;
     struct actor *actor;
@@ -55,22 +56,22 @@ struct node {
 static struct node start_node(const char *name, actor_event_fn *on_event, void *context)
 {
     struct node node;
-    struct actor_link_config *to = actor_link_config_new();
+    struct actor_link_config *link_config = actor_link_config_new();
     struct actor_config *config = actor_config_new();
-    actor_link_config_set_url(to, url);
-    actor_link_config_set_name(to, name);
+    actor_link_config_set_url(link_config, url);
+    actor_link_config_set_name(link_config, name);
     actor_config_set_group(config, "g");
     actor_config_set_cycle(config, 200 * MS);
     actor_config_set_gap(config, 20 * MS);
-    ck_assert_int_eq(actor_link_new(&node.link, to), ACTOR_OK);
+    ck_assert_int_eq(actor_link_new(&node.link, link_config), ACTOR_OK);
     ck_assert_int_eq(actor_new(&node.actor, node.link, config, on_event, context), ACTOR_OK);
     ck_assert_int_eq(actor_link_start(node.link), ACTOR_OK);
-    actor_link_config_free(to);
+    actor_link_config_free(link_config);
     actor_config_free(config);
     return node;
 }
 
-static void end_node(struct node *node)
+static void stop_node(struct node *node)
 {
     actor_free(node->actor);
     actor_link_free(node->link);
@@ -108,8 +109,9 @@ static void *read_slowly(void *context)
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
 CASE("threads");
 
-// Others ask meanwhile, and take the turn away again and again.
-TEST(a_slow_program_sees_each_tag_with_its_untag)
+// Meanwhile, the main thread queries the nodes, and repeatedly takes the turn away by disabling
+// one.
+TEST(slow_program_sees_tag_alternate_with_untag_or_detag)
 {
     static struct reader readers[2];
     for (int i = 0; i < 2; i++) {
@@ -132,7 +134,7 @@ TEST(a_slow_program_sees_each_tag_with_its_untag)
         pthread_join(readers[i].thread, NULL);
         ck_assert(readers[i].is_paired);
         ck_assert_msg(readers[i].tags > 3, "not in time: only %d tags", readers[i].tags);
-        end_node(&readers[i].node);
+        stop_node(&readers[i].node);
     }
 }
 
@@ -153,7 +155,7 @@ static void *count_up(void *context)
     return NULL;
 }
 
-// Calls come from several threads, and each waits for its own answer.
+// Calls come from several threads, and each thread waits for its own response.
 TEST(any_thread_may_call_a_strict_group)
 {
     struct node node = start_node("a", actor_keep_event, NULL);
@@ -184,58 +186,60 @@ TEST(any_thread_may_call_a_strict_group)
         actor_strict_free(strict);
         pause_for(100 * MS);
     }
-    end_node(&node);
+    stop_node(&node);
 }
 
 // --- A process that is stopped -------------------------------------------------------------------
 
 enum { TRIES = 10000 };
 
-static _Atomic int64_t told_until_ns;
+static _Atomic int64_t turn_end_ns;
 
-static void note_until(void *context, struct actor *actor, const struct actor_event *event)
+static void note_turn_end(void *context, struct actor *actor, const struct actor_event *event)
 {
     (void)context;
     (void)actor;
     if (event->type == ACTOR_EVENT_TAG || event->type == ACTOR_EVENT_RENEW) {
-        told_until_ns = event->until_ns;
+        turn_end_ns = event->until_ns;
     }
 }
 
-// A new turn counts a moment before the program is told of it.
-static bool is_told_to_last_beyond(int64_t at_ns)
+// Returns whether an event reports a turn that lasts beyond `at_ns`. It waits briefly, because a
+// new turn begins a moment before the program gets its event.
+static bool turn_lasts_beyond(int64_t at_ns)
 {
-    for (int i = 0; i < 100 && at_ns >= told_until_ns; i++) {
+    for (int i = 0; i < 100 && at_ns >= turn_end_ns; i++) {
         pause_for(MS);
     }
-    return at_ns < told_until_ns;
+    return at_ns < turn_end_ns;
 }
 
-// Ends with 0 when no look came too late, and enough of them found a turn.
-static int look_again_and_again(void)
+// Calls actor_may_act() repeatedly, and returns an exit status: 1 if a call has granted a turn that
+// had already ended, 2 if too few calls have found a turn, and otherwise 0.
+static int poll_for_turns(void)
 {
-    struct node node = start_node("a", note_until, NULL);
+    struct node node = start_node("a", note_turn_end, NULL);
     int found = 0;
     for (int i = 0; i < TRIES; i++) {
         int64_t before_ns = now_ns();
         if (actor_may_act(node.actor, ACTOR_ROLE_TURN, 0)) {
             found++;
-            if (!is_told_to_last_beyond(before_ns)) {
+            if (!turn_lasts_beyond(before_ns)) {
                 return 1;
             }
         }
         pause_for(MS / 2);
     }
-    end_node(&node);
+    stop_node(&node);
     return found > TRIES / 100 ? 0 : 2;
 }
 
-TEST(no_turn_is_found_after_its_end)
+TEST(stopped_process_is_never_granted_a_turn_that_has_ended)
 {
     int status = -1;
     pid_t child = fork();
     if (child == 0) {
-        _exit(look_again_and_again());
+        _exit(poll_for_turns());
     }
     for (int i = 0; waitpid(child, &status, WNOHANG) == 0; i++) {
         pause_for((100 + i * 37 % 200) * MS);
