@@ -16,7 +16,7 @@
 
 enum { SKIPPED = 77 };
 
-static int here = -1, far = -1; // namespaces
+static int here = -1, far = -1; // the descriptors of the two namespaces
 
 static void write_file(const char *path, const char *text)
 {
@@ -27,8 +27,9 @@ static void write_file(const char *path, const char *text)
     close(fd);
 }
 
-// An ordinary user becomes root of a namespace of users as well. 0 or an errno.
-static int leave_network(void)
+// Moves this process into a new network namespace. An ordinary user also needs a new user
+// namespace, and becomes root in it. Returns 0 or an errno.
+static int enter_new_network(void)
 {
     char users[32], groups[32];
     snprintf(users, sizeof users, "0 %u 1", (unsigned)geteuid());
@@ -50,7 +51,7 @@ void network_need(void)
     int status;
     pid_t child = fork();
     if (child == 0) {
-        _exit(leave_network());
+        _exit(enter_new_network());
     }
     if (child < 0 || waitpid(child, &status, 0) != child || WEXITSTATUS(status) != 0) {
         printf("skipped: network namespaces are not allowed here: %s\n",
@@ -113,7 +114,7 @@ int network_far_socket(int family)
 
 static int open_network(void)
 {
-    ck_assert_int_eq(leave_network(), 0);
+    ck_assert_int_eq(enter_new_network(), 0);
     int fd = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
     ck_assert_int_ge(fd, 0);
     return fd;
@@ -157,7 +158,7 @@ void network_set_up(void)
 {
     far = open_network();
     here = open_network();
-    // Else the kernel itself drops what comes from an address to which no route leads back.
+    // With rp_filter, the kernel itself would drop packets from an address that has no route back.
     run_in(here,
            "ip link set lo up\n"
            "cd /proc/sys/net/ipv4/conf && echo 0 >all/rp_filter && echo 0 >default/rp_filter");

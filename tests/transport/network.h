@@ -1,29 +1,31 @@
 // SPDX-License-Identifier: MIT
-// Two networks for a test, in namespaces that end with its process: "here", where the test runs,
-// and "far", a host at the other end of its cables. eth0 has 10.77.0.1 and fd77::1 here, 10.77.0.2
-// and fd77::2 far; eth1 has 10.78.0 and fd78; link-local addresses end alike. There are no routes
-// else. In a program that links this file, socket buffers have the limits of most kernels.
+// Two network namespaces for a test, which end with its process: "here", where the test runs, and
+// "far", a host at the other end of two virtual cables.
+//
+// eth0 has 10.77.0.1, fd77::1 and fe80::1 here, and the same addresses ending in 2 on the far host.
+// eth1 is alike, with 10.78.0 and fd78. There are no other routes. In a program that links this
+// file, socket buffers have the default limits of most kernels.
 #ifndef TESTS_NETWORK_H
 #define TESTS_NETWORK_H
 
-// Ends the process with status 77, "skipped", where it may not have networks of its own.
+// Exits with status 77, which marks the test as skipped, if network namespaces are not allowed.
 void network_need(void);
 
 void network_set_up(void);
 void network_tear_down(void);
 
-// Makes the cables and their interfaces, which network_set_up() has done once, anew.
+// Creates eth0 and eth1 on both sides, as network_set_up() does. Call it after deleting them.
 void network_plug(void);
 
-// Runs a line of sh(1), which must work.
+// These run a shell command here or on the far host, and fail the test if it fails.
 void network_run(const char *line);
 void network_run_far(const char *line);
 
-// A UDP socket of the far host.
+// Returns a new UDP socket on the far host.
 int network_far_socket(int family);
 
-// The kernel may take a second of real time to see that an interface is plugged in. The virtual
-// clock stands meanwhile.
+// Waits until the interface has a carrier. The kernel may take a second of real time for that,
+// during which the virtual clock stands still.
 void network_await_carrier(const char *name);
 
 #endif

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Tests the addresses that a node announces, through the public face of the library alone. A change
-// is announced at once, and the node stays the same member.
+// Tests the IP addresses that a node announces, through the library's public API alone. A change is
+// announced at once, and the node stays the same member.
+//
+// The fixture starts the nodes a and b on a local bus, in the network namespace of network.h. A
+// test changes the addresses or routes there, and waits until b sees the change in a's
+// announcement.
 #include "asyncactor/actor.h"
 #include "harness/test.h"
 #include "host.h"
@@ -12,11 +16,11 @@
 
 enum { NODES = 2, ABOUT_BYTES = 4096 };
 
-static const char *chosen;              // the interface of "a"; NULL: none
-static struct actor_link *links[NODES]; // "a" and "b", on one bus
+static const char *chosen_interface;    // the address setting of a; NULL: none
+static struct actor_link *links[NODES]; // a and b
 static struct actor *actors[NODES];
 static char bus[64];
-static int joins, leaves; // that they have told of each other
+static int joins, leaves; // the events of both nodes together
 
 static void on_event(void *context, struct actor *actor, const struct actor_event *event)
 {
@@ -34,8 +38,8 @@ static void start_node(int number)
     snprintf(url, sizeof url, "local:%s", bus);
     ck_assert_int_eq(actor_link_config_set_name(link_config, name), 0);
     ck_assert_int_eq(actor_link_config_set_url(link_config, url), 0);
-    if (chosen != NULL && number == 0) {
-        ck_assert_int_eq(actor_link_config_set_address(link_config, chosen), 0);
+    if (chosen_interface != NULL && number == 0) {
+        ck_assert_int_eq(actor_link_config_set_address(link_config, chosen_interface), 0);
     }
     ck_assert_int_eq(actor_link_new(&links[number], link_config), 0);
     ck_assert_int_eq(actor_new(&actors[number], links[number], config, on_event, NULL), 0);
@@ -53,9 +57,9 @@ static void set_up(void)
     }
 }
 
-static void choose_interface(void)
+static void set_up_with_eth1(void)
 {
-    chosen = "eth1";
+    chosen_interface = "eth1";
     set_up();
 }
 
@@ -83,15 +87,16 @@ static void run_links(void)
     }
 }
 
-// Whether b knows of this address of a.
-static bool knows(const char *address)
+// Returns whether b sees this address anywhere in a's announcement.
+static bool is_announced(const char *address)
 {
     char about[ABOUT_BYTES], quoted[80];
     snprintf(quoted, sizeof quoted, "\"%s\"", address);
     return actor_peer_about(links[1], "a", about, sizeof about) > 0 && contains(about, quoted);
 }
 
-static bool knows_ip(const char *address)
+// Returns whether b sees this address as a's main address, "ip".
+static bool is_main_address(const char *address)
 {
     char about[ABOUT_BYTES], quoted[80];
     snprintf(quoted, sizeof quoted, "\"ip\":\"%s\"", address);
@@ -110,61 +115,61 @@ static bool knows_ip(const char *address)
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
 CASE("addresses");
 
-TEST(changes_are_announced_at_once)
+TEST(address_changes_are_announced_without_a_leave_or_join)
 {
-    RUN_LINKS_UNTIL(joins == NODES && knows("10.77.0.1") && knows("fd77::1"));
-    ck_assert(!knows("127.0.0.1"));
+    RUN_LINKS_UNTIL(joins == NODES && is_announced("10.77.0.1") && is_announced("fd77::1"));
+    ck_assert(!is_announced("127.0.0.1"));
     network_run("ip address add 10.99.0.1/24 dev eth0");
-    RUN_LINKS_UNTIL(knows("10.99.0.1"));
+    RUN_LINKS_UNTIL(is_announced("10.99.0.1"));
     network_run("ip address del 10.77.0.1/24 dev eth0; ip address add fd99::1/64 dev eth0 nodad");
-    RUN_LINKS_UNTIL(!knows("10.77.0.1") && knows("fd99::1"));
+    RUN_LINKS_UNTIL(!is_announced("10.77.0.1") && is_announced("fd99::1"));
     network_run("ip link set eth0 down");
-    RUN_LINKS_UNTIL(!knows("10.99.0.1"));
+    RUN_LINKS_UNTIL(!is_announced("10.99.0.1"));
     ck_assert_int_eq(joins, NODES);
     ck_assert_int_eq(leaves, 0);
 }
 
-// Of two interfaces none is better than the other before a default route says so. No message about
-// an address or a link tells of a route.
-TEST(the_address_is_that_of_the_default_route)
+// With two interfaces, there is no main address until a default route selects one. A change of
+// route causes no netlink message about an address or a link, so the node must watch routes too.
+TEST(main_address_follows_the_default_route)
 {
     char about[ABOUT_BYTES];
-    RUN_LINKS_UNTIL(joins == NODES && knows("10.77.0.1"));
+    RUN_LINKS_UNTIL(joins == NODES && is_announced("10.77.0.1"));
     ck_assert_int_gt(actor_peer_about(links[1], "a", about, sizeof about), 0);
     ck_assert_msg(!contains(about, "\"ip\""), "%s", about);
     network_run("ip route replace default dev eth1");
-    RUN_LINKS_UNTIL(knows_ip("10.78.0.1"));
+    RUN_LINKS_UNTIL(is_main_address("10.78.0.1"));
     network_run("ip route replace default dev eth0");
-    RUN_LINKS_UNTIL(knows_ip("10.77.0.1"));
+    RUN_LINKS_UNTIL(is_main_address("10.77.0.1"));
     ck_assert_int_eq(joins, NODES);
 }
 
-FIXTURE(.set_up = choose_interface, .tear_down = tear_down, .timeout_s = 60);
+FIXTURE(.set_up = set_up_with_eth1, .tear_down = tear_down, .timeout_s = 60);
 CASE("interface");
 
-// One that comes later counts as well.
-TEST(an_interface_may_be_chosen)
+// An address that the interface gets later counts too.
+TEST(main_address_follows_the_chosen_interface)
 {
-    RUN_LINKS_UNTIL(joins == NODES && knows_ip("10.78.0.1"));
+    RUN_LINKS_UNTIL(joins == NODES && is_main_address("10.78.0.1"));
     network_run("ip address del 10.78.0.1/24 dev eth1");
-    RUN_LINKS_UNTIL(knows_ip("fd78::1"));
+    RUN_LINKS_UNTIL(is_main_address("fd78::1"));
     network_run("ip address add 10.79.0.1/24 dev eth1");
-    RUN_LINKS_UNTIL(knows_ip("10.79.0.1"));
+    RUN_LINKS_UNTIL(is_main_address("10.79.0.1"));
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
 CASE("addresses");
 
-// The kernel has dropped news that nobody read.
-TEST(more_changes_than_wait_are_no_end_of_them)
+// The loops do not run during these changes, so the kernel drops some of its notifications.
+TEST(address_changes_are_announced_after_a_netlink_overflow)
 {
-    RUN_LINKS_UNTIL(joins == NODES && knows("10.77.0.1"));
+    RUN_LINKS_UNTIL(joins == NODES && is_announced("10.77.0.1"));
     network_run("for i in $(seq 1000); do for what in add del; do "
                 "echo address $what 10.88.0.1/24 dev eth0; done; done | ip -batch -; "
                 "ip address add 10.88.0.2/24 dev eth0");
-    RUN_LINKS_UNTIL(knows("10.88.0.2"));
+    RUN_LINKS_UNTIL(is_announced("10.88.0.2"));
     network_run("ip address add 10.99.0.1/24 dev eth0");
-    RUN_LINKS_UNTIL(knows("10.99.0.1"));
+    RUN_LINKS_UNTIL(is_announced("10.99.0.1"));
 }
 
 int main(void)

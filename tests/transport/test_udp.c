@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: MIT
-// UDP multicast in a network of its own: who is heard and who is refused, what is said of the
-// interface, and what is lost. What all transports have in common is in conform_udp.c.
+// Tests the behaviour that is specific to UDP multicast: which datagrams are delivered or refused,
+// what is reported about the interface, and what is lost. conform_udp.c tests what all transports
+// have in common.
+//
+// The fixture (network.h) puts each test into its own network namespace, whose interfaces eth0 and
+// eth1 lead to a "far" host. The nodes run on the near side, and each is a `struct host` (host.h),
+// which drives one transport and records its callbacks. The far host has only plain sockets. A test
+// with several runs usually repeats itself for IPv4 and IPv6.
 #include "asyncactor/transport.h"
 #include "harness/test.h"
 #include "transport/host.h"
@@ -20,9 +26,9 @@
 enum {
     PORT = 7777,
     PACKET_MAX = 4096,
-    LETTER_MAX = 8192,
+    DATAGRAM_MAX = 8192,
     AT_ONCE_MS = 4000,
-    CABLE_MS = 7000, // the kernel tells of cables once a second, of all in the system
+    CARRIER_MS = 7000, // the kernel reports carrier changes once a second, for all namespaces
 };
 
 static const char group_v4[] = "239.255.77.77", group_link[] = "ff02::4d4d",
@@ -30,18 +36,18 @@ static const char group_v4[] = "239.255.77.77", group_link[] = "ff02::4d4d",
 
 // --- Hosts -------------------------------------------------------------------------------------
 
-// NULL: not in the URL.
+// `iface` and `ttl` are the URL's options; NULL omits one.
 static void prepare(struct host *host, const char *address, const char *iface, const char *ttl)
 {
     static struct actor_transport_option options[16][3];
     static int used;
-    struct actor_transport_option *its = options[used++ % 16];
-    *its = (struct actor_transport_option){iface != NULL ? "iface" : NULL, iface};
-    its[iface != NULL] = (struct actor_transport_option){ttl != NULL ? "ttl" : NULL, ttl};
-    its[(iface != NULL) + (ttl != NULL)] = (struct actor_transport_option){NULL, NULL};
+    struct actor_transport_option *own_options = options[used++ % 16];
+    *own_options = (struct actor_transport_option){iface != NULL ? "iface" : NULL, iface};
+    own_options[iface != NULL] = (struct actor_transport_option){ttl != NULL ? "ttl" : NULL, ttl};
+    own_options[(iface != NULL) + (ttl != NULL)] = (struct actor_transport_option){NULL, NULL};
     host_prepare(host, &transport_udp, iface != NULL ? iface : "any");
     host->config.address = address;
-    host->config.options = its;
+    host->config.options = own_options;
 }
 
 static void start(struct host *host, const char *address, const char *iface, const char *group)
@@ -57,7 +63,7 @@ static void start_up(struct host *host, const char *address, const char *iface)
     RUN_UNTIL(host->is_up, AT_ONCE_MS);
 }
 
-static void check_heard(struct host *host, struct host *from, const char *text)
+static void check_delivered(struct host *host, struct host *from, const char *text)
 {
     int before = host->messages;
     host_say(from, "g", text);
@@ -65,7 +71,7 @@ static void check_heard(struct host *host, struct host *from, const char *text)
     ck_assert_str_eq(host->last, text);
 }
 
-// --- A stranger, far ---------------------------------------------------------------------------
+// --- Sockets on the far host -------------------------------------------------------------------
 
 static unsigned far_index(int fd, const char *iface)
 {
@@ -82,7 +88,7 @@ static int far_open(int family)
     return fd;
 }
 
-static socklen_t fill(struct sockaddr_storage *to, const char *address)
+static socklen_t fill_address(struct sockaddr_storage *to, const char *address)
 {
     struct sockaddr_in *v4 = (struct sockaddr_in *)to;
     struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)to;
@@ -101,15 +107,15 @@ static socklen_t fill(struct sockaddr_storage *to, const char *address)
 static void far_send(int fd, const char *address, const void *bytes, size_t len)
 {
     struct sockaddr_storage to;
-    socklen_t to_len = fill(&to, address);
+    socklen_t to_len = fill_address(&to, address);
     ck_assert_int_eq(sendto(fd, bytes, len, 0, (struct sockaddr *)&to, to_len), (ssize_t)len);
 }
 
-// Hears what goes over the cable.
+// Returns a socket on the far host that has joined this multicast group on eth0.
 static int far_listen(const char *address)
 {
     struct sockaddr_storage at;
-    socklen_t len = fill(&at, address);
+    socklen_t len = fill_address(&at, address);
     int level = at.ss_family == AF_INET ? IPPROTO_IP : IPPROTO_IPV6;
     int fd = far_open(at.ss_family);
     struct group_req request = {.gr_interface = far_index(fd, "eth0"), .gr_group = at};
@@ -125,54 +131,57 @@ static int far_listen(const char *address)
     return fd;
 }
 
-// Waits for a datagram; returns with how many hops to go it came.
-static int far_hear(int fd, size_t *len)
+// Waits for a datagram. Returns its TTL or hop limit, and writes its length to `len`.
+static int far_receive(int fd, size_t *len)
 {
-    struct timeval patience = {.tv_sec = patience_ns(SOON_MS) / 1000000000};
-    _Alignas(struct cmsghdr) char notes[256];
-    static char bytes[LETTER_MAX];
-    struct iovec room = {bytes, sizeof bytes};
-    struct msghdr message = {
-        .msg_iov = &room, .msg_iovlen = 1, .msg_control = notes, .msg_controllen = sizeof notes};
+    struct timeval timeout = {.tv_sec = patience_ns(SOON_MS) / 1000000000};
+    _Alignas(struct cmsghdr) char control[256];
+    static char bytes[DATAGRAM_MAX];
+    struct iovec buffer = {bytes, sizeof bytes};
+    struct msghdr message = {.msg_iov = &buffer,
+                             .msg_iovlen = 1,
+                             .msg_control = control,
+                             .msg_controllen = sizeof control};
     int hops = -1;
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
     ssize_t result = recvmsg(fd, &message, 0);
     ck_assert_msg(result >= 0, "nothing came over the cable: %s", strerror(errno));
     *len = (size_t)result;
-    const struct cmsghdr *note = CMSG_FIRSTHDR(&message);
-    ck_assert_ptr_nonnull(note);
-    memcpy(&hops, CMSG_DATA(note), sizeof hops);
+    const struct cmsghdr *header = CMSG_FIRSTHDR(&message);
+    ck_assert_ptr_nonnull(header);
+    memcpy(&hops, CMSG_DATA(header), sizeof hops);
     return hops;
 }
 
-// --- Letters, written by hand ------------------------------------------------------------------
+// --- Datagrams that the test builds itself -----------------------------------------------------
 
-// A good one.
-static size_t write_letter(void *out, const char *prefix, const char *group, const char *packet)
+// Writes a valid datagram: "actr", the version, a sender's ID of 8 bytes, the prefix and the group
+// with their lengths, and the packet.
+static size_t write_datagram(void *out, const char *prefix, const char *group, const char *packet)
 {
-    return (size_t)snprintf(out, LETTER_MAX, "actr%cstranger%c%s%c%s%s", 1, (int)strlen(prefix),
+    return (size_t)snprintf(out, DATAGRAM_MAX, "actr%cstranger%c%s%c%s%s", 1, (int)strlen(prefix),
                             prefix, (int)strlen(group), group, packet);
 }
 
-// --- Who is heard ------------------------------------------------------------------------------
+// --- Delivery ----------------------------------------------------------------------------------
 
 FIXTURE(.set_up = network_set_up, .tear_down = network_tear_down, .timeout_s = 60);
 CASE("udp");
 
-TEST(agents_of_one_host_and_those_of_others_hear_each_other, .loops = 3)
+TEST(packets_reach_nodes_on_the_same_host_and_on_other_hosts, .loops = 3)
 {
     const char *address = _i == 0 ? group_v4 : _i == 1 ? group_link : group_site;
-    static uint8_t letter[LETTER_MAX];
-    size_t len = write_letter(letter, "actor", "g", "from afar"), heard_len;
+    static uint8_t datagram[DATAGRAM_MAX];
+    size_t len = write_datagram(datagram, "actor", "g", "from afar"), received_len;
     struct host hosts[2];
     int fd = far_listen(address);
     start_up(&hosts[0], address, "eth0");
     start_up(&hosts[1], address, "eth0");
-    check_heard(&hosts[1], &hosts[0], "to one");
-    check_heard(&hosts[0], &hosts[1], "to the other");
-    ck_assert_int_eq(far_hear(fd, &heard_len), 1);
-    ck_assert_uint_eq(heard_len, 13 + sizeof "actor" + sizeof "g" + strlen("to one"));
-    far_send(fd, address, letter, len);
+    check_delivered(&hosts[1], &hosts[0], "to one");
+    check_delivered(&hosts[0], &hosts[1], "to the other");
+    ck_assert_int_eq(far_receive(fd, &received_len), 1);
+    ck_assert_uint_eq(received_len, 13 + sizeof "actor" + sizeof "g" + strlen("to one"));
+    far_send(fd, address, datagram, len);
     for (int i = 0; i < 2; i++) {
         RUN_UNTIL(hosts[i].messages == 2, AT_ONCE_MS);
         ck_assert_str_eq(hosts[i].last, "from afar");
@@ -181,13 +190,14 @@ TEST(agents_of_one_host_and_those_of_others_hear_each_other, .loops = 3)
     close(fd);
 }
 
-// The kernel drops it: a burst takes no place in the queue, and is no loss.
-TEST(nobody_hears_itself)
+// A socket filter drops a node's own datagrams, so its burst neither fills its queue nor counts as
+// a loss.
+TEST(node_neither_receives_nor_queues_its_own_packets)
 {
     enum { MESSAGES = 5000 };
     static const char packet[PACKET_MAX];
-    static uint8_t letter[LETTER_MAX];
-    size_t len = write_letter(letter, "actor", "g", "the end");
+    static uint8_t datagram[DATAGRAM_MAX];
+    size_t len = write_datagram(datagram, "actor", "g", "the end");
     struct host host;
     int fd = far_open(AF_INET);
     start_up(&host, group_v4, "eth0");
@@ -196,7 +206,7 @@ TEST(nobody_hears_itself)
         ck_assert_int_eq(host_send(&host, "g", packet, sizeof packet), 0);
     }
     host.frozen = false;
-    far_send(fd, group_v4, letter, len);
+    far_send(fd, group_v4, datagram, len);
     RUN_UNTIL(host.messages > 0, AT_ONCE_MS);
     ck_assert_str_eq(host.first, "the end");
     ck_assert_uint_eq(host.overrun, 0);
@@ -204,7 +214,7 @@ TEST(nobody_hears_itself)
     close(fd);
 }
 
-TEST(groups_and_prefixes_of_any_length_are_apart)
+TEST(prefixes_separate_groups_with_names_of_up_to_255_bytes)
 {
     char longest[257];
     memset(longest, 'x', 256);
@@ -236,16 +246,16 @@ TEST(groups_and_prefixes_of_any_length_are_apart)
     host_stop(&hosts[1]);
 }
 
-TEST(only_the_named_interface_counts, .loops = 3)
+TEST(packets_travel_only_on_the_named_interface, .loops = 3)
 {
     const char *address = _i == 0 ? group_v4 : _i == 1 ? group_link : group_site;
     struct host hosts[4];
     for (int i = 0; i < 4; i++) {
         start_up(&hosts[i], address, i % 2 == 0 ? "eth0" : "eth1");
     }
-    check_heard(&hosts[2], &hosts[0], "on eth0");
-    check_heard(&hosts[3], &hosts[1], "on eth1");
-    check_heard(&hosts[0], &hosts[2], "on eth0");
+    check_delivered(&hosts[2], &hosts[0], "on eth0");
+    check_delivered(&hosts[3], &hosts[1], "on eth1");
+    check_delivered(&hosts[0], &hosts[2], "on eth0");
     for (int i = 0; i < 4; i++) {
         ck_assert_int_eq(hosts[i].messages, i == 1 ? 0 : 1);
         ck_assert_str_eq(hosts[i].logs, "");
@@ -253,27 +263,27 @@ TEST(only_the_named_interface_counts, .loops = 3)
     }
 }
 
-TEST(a_packet_of_4_kib_comes_over_a_cable_for_1500_bytes, .loops = 2)
+TEST(packet_of_4_kib_crosses_a_link_with_an_mtu_of_1500, .loops = 2)
 {
     static const uint8_t packet[PACKET_MAX + 1];
-    static uint8_t letter[LETTER_MAX];
+    static uint8_t datagram[DATAGRAM_MAX];
     const char *address = _i == 0 ? group_v4 : group_link;
-    size_t header = write_letter(letter, "actor", "g", ""), heard_len;
+    size_t header_len = write_datagram(datagram, "actor", "g", ""), received_len;
     struct host host;
     int fd = far_listen(address);
     start_up(&host, address, "eth0");
     ck_assert_int_eq(host_send(&host, "g", packet, PACKET_MAX), 0);
-    far_hear(fd, &heard_len);
-    ck_assert_uint_eq(heard_len, header + PACKET_MAX);
+    far_receive(fd, &received_len);
+    ck_assert_uint_eq(received_len, header_len + PACKET_MAX);
     ck_assert_int_eq(host_send(&host, "g", packet, PACKET_MAX + 1), -EMSGSIZE);
-    far_send(fd, address, letter, header + PACKET_MAX);
+    far_send(fd, address, datagram, header_len + PACKET_MAX);
     RUN_UNTIL(host.messages == 1, AT_ONCE_MS);
     ck_assert_uint_eq(host.length, PACKET_MAX);
     host_stop(&host);
     close(fd);
 }
 
-TEST(ttl_is_what_it_was_told, .loops = 2)
+TEST(ttl_option_sets_the_hop_limit, .loops = 2)
 {
     const char *address = _i == 0 ? group_v4 : group_site;
     struct host host;
@@ -284,28 +294,28 @@ TEST(ttl_is_what_it_was_told, .loops = 2)
     host_join(&host, "g");
     RUN_UNTIL(host.is_up, AT_ONCE_MS);
     host_say(&host, "g", "x");
-    ck_assert_int_eq(far_hear(fd, &len), 7);
+    ck_assert_int_eq(far_receive(fd, &len), 7);
     host_stop(&host);
     close(fd);
 }
 
-// --- Who is refused ----------------------------------------------------------------------------
+// --- Refusals ----------------------------------------------------------------------------------
 
 static void check_refused(struct host *host, int fd, const void *bytes, size_t len,
-                          const char *sentence)
+                          const char *expected_text)
 {
     host->logs[0] = '\0';
     far_send(fd, group_v4, bytes, len);
     RUN_UNTIL(host->logs[0] != '\0', AT_ONCE_MS);
-    ck_assert_msg(contains(host->logs, sentence), "%s", host->logs);
+    ck_assert_msg(contains(host->logs, expected_text), "%s", host->logs);
     ck_assert_msg(contains(host->logs, "the last from 10.77.0.2"), "%s", host->logs);
     ck_assert_int_eq(host->messages, 0);
 }
 
-TEST(what_is_no_letter_is_refused_by_its_kind)
+TEST(invalid_datagrams_are_refused_and_counted_by_kind)
 {
-    static uint8_t good[LETTER_MAX], bad[LETTER_MAX];
-    size_t len = write_letter(good, "actor", "g", "x");
+    static uint8_t good[DATAGRAM_MAX], bad[DATAGRAM_MAX];
+    size_t len = write_datagram(good, "actor", "g", "x");
     struct host host;
     int fd = far_open(AF_INET);
     start_up(&host, group_v4, "eth0");
@@ -318,7 +328,7 @@ TEST(what_is_no_letter_is_refused_by_its_kind)
     memcpy(bad, good, sizeof bad);
     check_refused(&host, fd, bad, len - 1 + PACKET_MAX + 1,
                   "refused: 1 (larger than the maximum packet");
-    // Each has been told within this minute.
+    // Each kind has been logged within this minute, so further ones are logged only at the close.
     host.logs[0] = '\0';
     for (size_t cut = 0; cut < len - 1; cut++) {
         far_send(fd, group_v4, good, cut);
@@ -341,87 +351,87 @@ TEST(what_is_no_letter_is_refused_by_its_kind)
     close(fd);
 }
 
-// The kernel does it, and tells the sender.
-TEST(what_is_sent_to_the_host_alone_is_refused, .loops = 2)
+// The kernel itself refuses the datagram, and sends an ICMP error to the sender.
+TEST(unicast_datagram_to_the_multicast_port_is_refused, .loops = 2)
 {
     const char *address = _i == 0 ? group_v4 : group_site;
-    static uint8_t letter[LETTER_MAX];
-    size_t len = write_letter(letter, "actor", "g", "to you");
+    static uint8_t datagram[DATAGRAM_MAX];
+    size_t len = write_datagram(datagram, "actor", "g", "to you");
     struct sockaddr_storage to;
-    socklen_t to_len = fill(&to, _i == 0 ? "10.77.0.1" : "fd77::1");
+    socklen_t to_len = fill_address(&to, _i == 0 ? "10.77.0.1" : "fd77::1");
     struct host host;
     int fd = far_open(to.ss_family);
     start_up(&host, address, "eth0");
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&to, to_len), 0);
-    ck_assert_int_eq(send(fd, letter, len, 0), (ssize_t)len);
+    ck_assert_int_eq(send(fd, datagram, len, 0), (ssize_t)len);
     int fresh = far_open(to.ss_family);
-    len = write_letter(letter, "actor", "g", "to all");
+    len = write_datagram(datagram, "actor", "g", "to all");
     for (int64_t end_ns = now_ns() + patience_ns(AT_ONCE_MS);
          now_ns() < end_ns && host.messages == 0;) {
-        far_send(fresh, address, letter, len); // one may be lost while the kernel is busy
+        far_send(fresh, address, datagram, len); // a busy kernel may lose one
         hosts_turn(10);
     }
     ck_assert_str_eq(host.first, "to all");
     RUN_UNTIL(poll(&(struct pollfd){.fd = fd}, 1, 0) == 1, AT_ONCE_MS); // the error has arrived
-    ck_assert_int_eq(recv(fd, letter, sizeof letter, MSG_DONTWAIT), -1);
+    ck_assert_int_eq(recv(fd, datagram, sizeof datagram, MSG_DONTWAIT), -1);
     ck_assert_int_eq(errno, ECONNREFUSED);
     host_stop(&host);
     close(fd);
     close(fresh);
 }
 
-// A far host of another network on the same cable.
-static int open_stranger(void)
+// Returns a socket on the far host whose address is outside the subnets of eth0.
+static int open_foreign_socket(void)
 {
-    const struct sockaddr_in afar = {.sin_family = AF_INET,
-                                     .sin_addr.s_addr = inet_addr("10.99.0.1")};
+    const struct sockaddr_in foreign = {.sin_family = AF_INET,
+                                        .sin_addr.s_addr = inet_addr("10.99.0.1")};
     int fd = far_open(AF_INET);
     network_run_far("ip address add 10.99.0.1/32 dev lo");
-    ck_assert_int_eq(bind(fd, (const struct sockaddr *)&afar, sizeof afar), 0);
+    ck_assert_int_eq(bind(fd, (const struct sockaddr *)&foreign, sizeof foreign), 0);
     return fd;
 }
 
-static void stranger_says(int fd, const char *text)
+static void send_foreign(int fd, const char *text)
 {
-    static uint8_t letter[LETTER_MAX];
-    far_send(fd, group_v4, letter, write_letter(letter, "actor", "g", text));
+    static uint8_t datagram[DATAGRAM_MAX];
+    far_send(fd, group_v4, datagram, write_datagram(datagram, "actor", "g", text));
 }
 
-// Joins his network, and waits until that is known.
-static void meet_stranger(struct host *host, int fd)
+// Adds the foreign socket's subnet to eth0, and waits until the host accepts its packets.
+static void join_foreign_subnet(struct host *host, int fd)
 {
     int64_t end_ns = now_ns() + patience_ns(AT_ONCE_MS);
     int before = host->messages;
     network_run("ip address add 10.99.0.9/24 dev eth0");
     while (host->messages == before && now_ns() < end_ns) {
-        stranger_says(fd, "is it me?");
+        send_foreign(fd, "is it me?");
         hosts_turn(10);
     }
     ck_assert_str_eq(host->last, "is it me?");
 }
 
-TEST(with_a_ttl_of_1_senders_are_of_this_network)
+TEST(ttl_of_1_accepts_only_senders_in_the_interfaces_subnets)
 {
     struct host strict, lenient;
-    int fd = open_stranger();
+    int fd = open_foreign_socket();
     start_up(&strict, group_v4, "eth0");
     prepare(&lenient, group_v4, "eth0", "2");
     host_open(&lenient);
     host_join(&lenient, "g");
     RUN_UNTIL(lenient.is_up, AT_ONCE_MS);
-    stranger_says(fd, "hello");
+    send_foreign(fd, "hello");
     RUN_UNTIL(lenient.messages == 1 && strict.logs[0] != '\0', AT_ONCE_MS);
     ck_assert_int_eq(strict.messages, 0);
     ck_assert_msg(contains(strict.logs, "outside the local network"), "%s", strict.logs);
     ck_assert_msg(contains(strict.logs, "10.99.0.1"), "%s", strict.logs);
-    meet_stranger(&strict, fd);
+    join_foreign_subnet(&strict, fd);
     host_stop(&strict);
     host_stop(&lenient);
     close(fd);
 }
 
 static const struct {
-    const char *address, *iface, *ttl, *user, *sentence;
+    const char *address, *iface, *ttl, *user, *expected_text;
 } bad_urls[] = {
     {"10.77.0.1", NULL, NULL, NULL, "must be a multicast address"},
     {"fd77::1", "eth0", NULL, NULL, "must be a multicast address"},
@@ -439,7 +449,7 @@ static const struct {
     {"239.1.1.1", NULL, NULL, "me", "user or password is not supported"},
 };
 
-TEST(what_can_never_work_is_refused_in_words)
+TEST(open_rejects_an_invalid_url_with_a_reason)
 {
     for (size_t i = 0; i < sizeof bad_urls / sizeof *bad_urls; i++) {
         struct host host;
@@ -447,18 +457,18 @@ TEST(what_can_never_work_is_refused_in_words)
         prepare(&host, bad_urls[i].address, bad_urls[i].iface, bad_urls[i].ttl);
         host.config.user = bad_urls[i].user;
         ck_assert_int_eq(host_try_open(&host, why, sizeof why), -EINVAL);
-        ck_assert_msg(contains(why, bad_urls[i].sentence), "%s: %s", bad_urls[i].address, why);
+        ck_assert_msg(contains(why, bad_urls[i].expected_text), "%s: %s", bad_urls[i].address, why);
         host_stop(&host);
     }
 }
 
 // --- Interfaces --------------------------------------------------------------------------------
 
-// The commands that take the link down and bring it back; and the reasons that are told, with an
-// address of IPv4 and of IPv6.
+// The commands that break and repair the interface, and the expected down reasons for IPv4 and
+// IPv6.
 static const struct {
     const char *off, *on, *reasons[2];
-} accidents[] = {
+} faults[] = {
     {"ip link set eth0 down",
      "ip link set eth0 up; ip address replace fd77::1/64 dev eth0 nodad; "
      "ip address replace fe80::1/64 dev eth0 nodad",
@@ -469,52 +479,52 @@ static const struct {
     {"ip address flush dev eth0",
      "ip address add 10.77.0.7/24 dev eth0; ip address add fe80::7/64 dev eth0 nodad",
      {"eth0 has no IPv4 address that can be used", "eth0 has no IPv6 address that can be used"}},
-    {"true", "true", {"eth0 has no carrier", "eth0 has no carrier"}}, // the far end does it
+    {"true", "true", {"eth0 has no carrier", "eth0 has no carrier"}}, // unplugged at the far end
 };
 
-TEST(tells_at_once_what_is_wrong_with_its_interface,
-     .loops = 2 * sizeof accidents / sizeof *accidents)
+TEST(interface_fault_is_reported_promptly_and_the_link_recovers,
+     .loops = 2 * sizeof faults / sizeof *faults)
 {
-    enum { ACCIDENTS = sizeof accidents / sizeof *accidents };
-    int kind = _i % ACCIDENTS, version = _i / ACCIDENTS;
-    bool cable = strcmp(accidents[kind].off, "true") == 0;
+    enum { FAULTS = sizeof faults / sizeof *faults };
+    int kind = _i % FAULTS, version = _i / FAULTS;
+    bool is_unplugged = strcmp(faults[kind].off, "true") == 0;
     const char *address = version == 0 ? group_v4 : group_link;
     struct host hosts[2];
     start_up(&hosts[0], address, "eth0");
     start_up(&hosts[1], address, "eth0");
-    if (cable) {
+    if (is_unplugged) {
         network_run_far("ip link set eth0 down");
     }
-    network_run(accidents[kind].off);
+    network_run(faults[kind].off);
     for (int i = 0; i < 2; i++) {
-        RUN_UNTIL(!hosts[i].is_up, cable ? CABLE_MS : AT_ONCE_MS);
-        RUN_UNTIL(contains(hosts[i].reasons, accidents[kind].reasons[version]), AT_ONCE_MS);
+        RUN_UNTIL(!hosts[i].is_up, is_unplugged ? CARRIER_MS : AT_ONCE_MS);
+        RUN_UNTIL(contains(hosts[i].reasons, faults[kind].reasons[version]), AT_ONCE_MS);
         ck_assert_int_eq(host_send(&hosts[i], "g", "x", 1), -ENOTCONN);
     }
-    if (cable) {
+    if (is_unplugged) {
         network_run_far("ip link set eth0 up");
     }
-    network_run(accidents[kind].on);
-    RUN_UNTIL(hosts[0].is_up && hosts[1].is_up, CABLE_MS);
-    check_heard(&hosts[1], &hosts[0], "back");
+    network_run(faults[kind].on);
+    RUN_UNTIL(hosts[0].is_up && hosts[1].is_up, CARRIER_MS);
+    check_delivered(&hosts[1], &hosts[0], "back");
     host_stop(&hosts[0]);
     host_stop(&hosts[1]);
 }
 
-// The switch at the other end of the cable must be told again who listens.
-TEST(an_interface_that_comes_back_is_joined_again)
+// A new interface has no multicast memberships, so the transport must join the address again.
+TEST(multicast_is_joined_again_on_a_recreated_interface)
 {
-    static uint8_t letter[LETTER_MAX];
-    size_t len = write_letter(letter, "actor", "g", "again");
+    static uint8_t datagram[DATAGRAM_MAX];
+    size_t len = write_datagram(datagram, "actor", "g", "again");
     struct host host;
     network_run("ip link delete eth0; ip link delete eth1");
     start(&host, group_v4, "eth0", "g");
     RUN_UNTIL(contains(host.reasons, "eth0: there is no such interface"), AT_ONCE_MS);
     for (int round = 1; round <= 3; round++) {
         network_plug();
-        RUN_UNTIL(host.ups == round, CABLE_MS);
+        RUN_UNTIL(host.ups == round, CARRIER_MS);
         int fd = far_open(AF_INET);
-        far_send(fd, group_v4, letter, len);
+        far_send(fd, group_v4, datagram, len);
         RUN_UNTIL(host.messages == round, AT_ONCE_MS);
         network_run("ip link delete eth0; ip link delete eth1");
         RUN_UNTIL(!host.is_up, AT_ONCE_MS);
@@ -523,7 +533,7 @@ TEST(an_interface_that_comes_back_is_joined_again)
     host_stop(&host);
 }
 
-TEST(another_interface_of_the_name_is_another_link)
+TEST(interface_replaced_under_the_same_name_restarts_the_link)
 {
     struct host host;
     start_up(&host, group_v4, "eth0");
@@ -533,11 +543,11 @@ TEST(another_interface_of_the_name_is_another_link)
     host.frozen = false;
     RUN_UNTIL(host.downs == 1, AT_ONCE_MS);
     ck_assert_msg(contains(host.reasons, "interface has changed"), "%s", host.reasons);
-    RUN_UNTIL(host.is_up, CABLE_MS);
+    RUN_UNTIL(host.is_up, CARRIER_MS);
     host_stop(&host);
 }
 
-TEST(an_ipv6_address_is_used_when_it_is_found_to_be_nobody_elses)
+TEST(ipv6_address_is_used_only_after_duplicate_address_detection)
 {
     struct host host;
     network_run("ip address flush dev eth0");
@@ -546,13 +556,13 @@ TEST(an_ipv6_address_is_used_when_it_is_found_to_be_nobody_elses)
     int64_t start_ns = now_ns();
     network_run("ip address add fe80::77/64 dev eth0");
     RUN_UNTIL(host.is_up, 5000);
-    ck_assert_int_gt(now_ns() - start_ns, 900000000); // a second, for others to object
+    ck_assert_int_gt(now_ns() - start_ns, 900000000); // the detection takes a second
     host_say(&host, "g", "x");
     ck_assert_int_eq(host.downs, 1);
     host_stop(&host);
 }
 
-TEST(ipv6_may_be_disabled)
+TEST(link_is_down_while_ipv6_is_disabled)
 {
     struct host host;
     network_run("echo 1 >/proc/sys/net/ipv6/conf/eth0/disable_ipv6");
@@ -564,7 +574,7 @@ TEST(ipv6_may_be_disabled)
     host_stop(&host);
 }
 
-TEST(without_a_route_and_a_name_it_waits_for_one)
+TEST(link_without_iface_option_waits_for_a_route)
 {
     struct host host;
     start(&host, group_v4, NULL, "g");
@@ -575,7 +585,7 @@ TEST(without_a_route_and_a_name_it_waits_for_one)
     host_stop(&host);
 }
 
-TEST(without_a_name_the_routing_table_decides, .loops = 2)
+TEST(link_without_iface_option_follows_the_routing_table, .loops = 2)
 {
     const char *address = _i == 0 ? group_v4 : group_site;
     const char *route = _i == 0 ? "ip route replace default dev %s"
@@ -587,18 +597,18 @@ TEST(without_a_name_the_routing_table_decides, .loops = 2)
     snprintf(line, sizeof line, route, "eth1");
     network_run(line);
     start_up(&by_route, address, NULL);
-    check_heard(&hosts[1], &by_route, "first there");
+    check_delivered(&hosts[1], &by_route, "first there");
     snprintf(line, sizeof line, route, "eth0");
     network_run(line);
     RUN_UNTIL(by_route.ups == 2, 4000);
-    check_heard(&hosts[0], &by_route, "then here");
+    check_delivered(&hosts[0], &by_route, "then here");
     ck_assert_int_eq(hosts[0].messages + hosts[1].messages, 2);
     host_stop(&by_route);
     host_stop(&hosts[0]);
     host_stop(&hosts[1]);
 }
 
-TEST(a_port_that_another_program_holds_is_waited_for)
+TEST(link_is_down_until_another_program_frees_the_port)
 {
     struct sockaddr_in all = {.sin_family = AF_INET, .sin_port = htons(PORT)};
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -613,31 +623,30 @@ TEST(a_port_that_another_program_holds_is_waited_for)
     host_stop(&host);
 }
 
-// A lot of it, about an interface that is not ours.
-TEST(news_of_others_costs_little)
+TEST(many_changes_on_another_interface_leave_the_link_up)
 {
     struct host hosts[2];
     start_up(&hosts[0], group_v4, "eth0");
     start_up(&hosts[1], group_v4, "eth0");
     network_run("for i in $(seq 250); do echo address add 10.1.$i.1/24 dev eth1; "
                 "echo address del 10.1.$i.1/24 dev eth1; done | ip -batch -");
-    check_heard(&hosts[1], &hosts[0], "still here");
+    check_delivered(&hosts[1], &hosts[0], "still here");
     ck_assert_int_eq(hosts[0].downs + hosts[1].downs, 0);
     host_stop(&hosts[0]);
     host_stop(&hosts[1]);
 }
 
-// As much as there is no room for while the loop stands still.
-TEST(news_comes_again_after_some_was_lost)
+// While the loop is frozen, the kernel has more notifications than the netlink socket can queue.
+TEST(address_changes_are_noticed_after_a_netlink_overflow)
 {
     struct host host;
-    int fd = open_stranger();
+    int fd = open_foreign_socket();
     start_up(&host, group_v4, "eth0");
     host.frozen = true;
     network_run("for i in $(seq 1000); do echo address add 10.1.1.1/24 dev eth1; "
                 "echo address del 10.1.1.1/24 dev eth1; done | ip -batch -");
     host.frozen = false;
-    meet_stranger(&host, fd);
+    join_foreign_subnet(&host, fd);
     ck_assert_int_eq(host.downs, 0);
     network_run("ip address flush dev eth0");
     RUN_UNTIL(host.downs == 1, AT_ONCE_MS);
@@ -645,9 +654,9 @@ TEST(news_comes_again_after_some_was_lost)
     close(fd);
 }
 
-// --- What is lost ------------------------------------------------------------------------------
+// --- Losses ------------------------------------------------------------------------------------
 
-TEST(what_a_full_queue_loses_is_counted)
+TEST(packets_lost_to_a_full_receive_queue_are_counted_exactly)
 {
     enum { MESSAGES = 6000 };
     static const char packet[PACKET_MAX];
@@ -672,7 +681,7 @@ TEST(what_a_full_queue_loses_is_counted)
     }
 }
 
-TEST(a_firewall_that_forbids_to_send_is_told_once)
+TEST(sends_blocked_by_a_firewall_are_logged_once_and_summed_at_close)
 {
     struct host hosts[2];
     start_up(&hosts[0], group_v4, "eth0");
@@ -685,7 +694,7 @@ TEST(a_firewall_that_forbids_to_send_is_told_once)
     ck_assert_str_eq(hosts[0].logs, "239.255.77.77: messages not sent: 1 (a firewall on this host "
                                     "forbids it)\n");
     network_run("nft delete table ip t");
-    check_heard(&hosts[1], &hosts[0], "allowed again");
+    check_delivered(&hosts[1], &hosts[0], "allowed again");
     host_stop(&hosts[0]);
     ck_assert_msg(contains(hosts[0].logs, "not sent before closing: 4 (eth0)"), "%s",
                   hosts[0].logs);
@@ -693,8 +702,8 @@ TEST(a_firewall_that_forbids_to_send_is_told_once)
     host_stop(&hosts[1]);
 }
 
-// Before the loop has heard of it.
-TEST(what_is_sent_to_no_network_is_an_error, .loops = 2)
+// The send happens before the loop has noticed that the interface is down.
+TEST(send_on_an_interface_that_just_went_down_fails, .loops = 2)
 {
     struct host host;
     start_up(&host, _i == 0 ? group_v4 : group_link, "eth0");

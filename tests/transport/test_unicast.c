@@ -51,7 +51,7 @@ static void start_up(struct node *node, const char *address, int port, const cha
     RUN_UNTIL(node->host.is_up, SOON_MS);
 }
 
-static void check_heard(struct node *to, struct node *from)
+static void check_delivered(struct node *to, struct node *from)
 {
     int before = to->host.messages;
     host_say(&from->host, "g", "hello");
@@ -59,7 +59,7 @@ static void check_heard(struct node *to, struct node *from)
 }
 
 // Sends on each call, for a receiver that has yet to learn an address.
-static bool is_heard(struct node *to, struct node *from, int before)
+static bool is_delivered(struct node *to, struct node *from, int before)
 {
     host_send(&from->host, "g", "again", 5);
     hosts_run_for(50);
@@ -70,7 +70,8 @@ static bool is_heard(struct node *to, struct node *from, int before)
 
 static int hosts_fd = -1, nsswitch_fd = -1;
 
-static int cover(const char *path)
+// Mounts an empty file over `path`, and returns a descriptor for writing to that file.
+static int replace_file(const char *path)
 {
     char copy[] = "/tmp/test_unicast.XXXXXX";
     int fd = mkstemp(copy);
@@ -92,8 +93,8 @@ static void use_hosts(const char *text, const char *sources)
 {
     ck_assert_int_eq(unshare(CLONE_NEWNS), 0);
     ck_assert_int_eq(mount("", "/", "", MS_REC | MS_PRIVATE, NULL), 0);
-    hosts_fd = cover("/etc/hosts");
-    nsswitch_fd = cover("/etc/nsswitch.conf");
+    hosts_fd = replace_file("/etc/hosts");
+    nsswitch_fd = replace_file("/etc/nsswitch.conf");
     rewrite(hosts_fd, text);
     rewrite(nsswitch_fd, sources);
 }
@@ -187,8 +188,8 @@ TEST(an_unlisted_sender_is_refused, .loops = 2)
     host_say(&stranger.host, "g", "unlisted");
     RUN_UNTIL(contains(a.host.logs, _i == 0 ? "127.0.0.3 port 7777" : "127.0.0.2 port 7778"),
               SOON_MS);
-    check_heard(&b, &a);
-    check_heard(&a, &b);
+    check_delivered(&b, &a);
+    check_delivered(&a, &b);
     ck_assert_int_eq(a.host.messages, 1);
     ck_assert_int_eq(b.host.messages, 1); // although b is listed twice
     host_stop(&a.host);
@@ -210,8 +211,8 @@ TEST(with_a_key_a_listed_host_may_send_from_any_port)
     start_up(&stranger, "127.0.0.3", 0, PEERS("127.0.0.1"));
     host_say(&stranger.host, "g", "unlisted");
     RUN_UNTIL(contains(a.host.logs, "127.0.0.3 port 7777"), SOON_MS);
-    check_heard(&a, &translated);
-    check_heard(&translated, &a);
+    check_delivered(&a, &translated);
+    check_delivered(&translated, &a);
     RUN_UNTIL(listed.host.messages == 1, SOON_MS);
     ck_assert_int_eq(a.host.messages, 1);
     ck_assert(!contains(a.host.logs, "without a key"));
@@ -351,7 +352,7 @@ TEST(dead_peers_cost_a_living_peer_no_datagram, .loops = sizeof dead_peers / siz
     close(fd);
 }
 
-TEST(a_port_in_use_is_waited_for)
+TEST(link_is_down_until_its_port_is_free)
 {
     struct node a, b;
     start_up(&a, "0.0.0.0", 0, PEERS("10.77.0.2"));
@@ -383,8 +384,8 @@ TEST(a_peer_that_moves_is_found_when_it_sends)
     ck_assert(contains(a.host.logs, "cannot resolve the peer missing"));
     rewrite(hosts_fd, "127.0.0.2 a\n127.0.0.4 b\n");
     start_up(&b, "127.0.0.4", 0, PEERS("a", "b", "missing"));
-    RUN_UNTIL(is_heard(&a, &b, 0), LOOKUP_MS / 2);
-    RUN_UNTIL(is_heard(&b, &a, 0), SOON_MS);
+    RUN_UNTIL(is_delivered(&a, &b, 0), LOOKUP_MS / 2);
+    RUN_UNTIL(is_delivered(&b, &a, 0), SOON_MS);
     ck_assert(contains(a.host.logs, "the peer b now resolves to 127.0.0.4"));
     ck_assert_int_eq(a.host.downs, 0);
     host_stop(&a.host);
@@ -399,11 +400,11 @@ TEST(names_are_resolved_again_and_a_failure_keeps_the_address)
     start_up(&b, "127.0.0.3", 0, PEERS("127.0.0.2"));
     start_up(&c, "127.0.0.4", 0, PEERS("127.0.0.2"));
     rewrite(hosts_fd, "127.0.0.4 c\n");
-    RUN_UNTIL(is_heard(&c, &a, 0), LOOKUP_MS + SOON_MS);
+    RUN_UNTIL(is_delivered(&c, &a, 0), LOOKUP_MS + SOON_MS);
     RUN_UNTIL(contains(a.host.logs, "keeping its last address"), SOON_MS);
-    check_heard(&a, &b);
+    check_delivered(&a, &b);
     int before = b.host.messages;
-    RUN_UNTIL(is_heard(&b, &a, before), SOON_MS);
+    RUN_UNTIL(is_delivered(&b, &a, before), SOON_MS);
     host_stop(&a.host);
     host_stop(&b.host);
     host_stop(&c.host);
@@ -415,8 +416,8 @@ TEST(a_host_with_both_families_gets_one_copy)
     use_hosts("10.77.0.1 here\nfd77::1 here\n", "hosts: files\n");
     start_up(&a, "0.0.0.0", 7001, PEERS("here:7001", "here:7002"));
     start_up(&b, "::", 7002, PEERS("here:7001", "here:7002"));
-    check_heard(&b, &a);
-    check_heard(&a, &b);
+    check_delivered(&b, &a);
+    check_delivered(&a, &b);
     hosts_run_for(50);
     ck_assert_int_eq(a.host.messages + b.host.messages, 2);
     host_stop(&a.host);
@@ -427,7 +428,8 @@ TEST(without_a_name_service_a_node_does_not_start_alone)
 {
     struct node a;
     use_hosts("10.77.0.1 a\n", "hosts: files dns\n");
-    rewrite(cover("/etc/resolv.conf"), "nameserver 127.0.0.1\noptions timeout:1 attempts:1\n");
+    rewrite(replace_file("/etc/resolv.conf"),
+            "nameserver 127.0.0.1\noptions timeout:1 attempts:1\n");
     start(&a, "0.0.0.0", 0, PEERS("a", "b"));
     RUN_UNTIL(contains(a.host.reason, "the name lookup of b failed"), 2 * SOON_MS);
     ck_assert_int_eq(a.host.ups, 0);
@@ -469,7 +471,8 @@ TEST(stored_addresses_start_the_link_without_a_name_service)
     rewrite(fd, "\n\377\nb\nb nonsense\nb 127.0.0.9\nother 127.0.0.8\nb 127.0");
     close(fd);
     use_hosts("127.0.0.2 a\n127.0.0.3 b\n", "hosts: files dns\n");
-    rewrite(cover("/etc/resolv.conf"), "nameserver 127.0.0.1\noptions timeout:30 attempts:1\n");
+    rewrite(replace_file("/etc/resolv.conf"),
+            "nameserver 127.0.0.1\noptions timeout:30 attempts:1\n");
     start_with_state(&a, directory);
     RUN_UNTIL(file_contains(path, "a 127.0.0.2\nb 127.0.0.3\n"), SOON_MS);
     ck_assert(!file_contains(path, "127.0.0.9"));
@@ -482,8 +485,8 @@ TEST(stored_addresses_start_the_link_without_a_name_service)
     start_with_state(&a, directory);
     start_up(&b, "127.0.0.3", 0, PEERS("127.0.0.2"));
     RUN_UNTIL(a.host.is_up, SOON_MS);
-    check_heard(&a, &b);
-    check_heard(&b, &a);
+    check_delivered(&a, &b);
+    check_delivered(&b, &a);
     host_stop(&a.host);
     host_stop(&b.host);
     close(fd);
@@ -496,7 +499,7 @@ TEST(unwritable_state_directory_is_logged_and_the_link_works)
     use_hosts("127.0.0.2 a\n127.0.0.3 b\n", "hosts: files\n");
     start_with_state(&a, "/dev/null");
     start_up(&stranger, "127.0.0.4", 0, PEERS("127.0.0.2")); // its packets cause new lookups
-    RUN_UNTIL(!is_heard(&a, &stranger, 0) && contains(a.host.logs, "cannot write /dev/null/"),
+    RUN_UNTIL(!is_delivered(&a, &stranger, 0) && contains(a.host.logs, "cannot write /dev/null/"),
               SOON_MS);
     RUN_UNTIL(a.host.is_up, SOON_MS);
     host_stop(&a.host);
@@ -512,14 +515,14 @@ static void start_with_guests(struct node *node)
     RUN_UNTIL(node->host.is_up, SOON_MS);
 }
 
-TEST(a_guest_is_heard_and_answered)
+TEST(guest_can_send_to_and_receive_from_the_node)
 {
     struct node a, guest;
     start_with_guests(&a);
     start_up(&guest, "127.0.0.1", PORT + 1, PEERS("127.0.0.1:7777"));
-    check_heard(&a, &guest);
-    check_heard(&a, &guest);
-    check_heard(&guest, &a);
+    check_delivered(&a, &guest);
+    check_delivered(&a, &guest);
+    check_delivered(&guest, &a);
     hosts_run_for(50);
     ck_assert_int_eq(guest.host.messages, 1);
     host_stop(&guest.host);
@@ -531,7 +534,7 @@ TEST(a_quiet_guest_sends_keepalives)
     struct node a, guest;
     start_with_guests(&a);
     start_up(&guest, "127.0.0.1", PORT + 1, PEERS("127.0.0.1:7777"));
-    RUN_UNTIL(is_heard(&guest, &a, 0), KEEPALIVE_MS + SOON_MS);
+    RUN_UNTIL(is_delivered(&guest, &a, 0), KEEPALIVE_MS + SOON_MS);
     ck_assert_int_eq(a.host.messages, 0);
     ck_assert_msg(!contains(a.host.logs, "refused"), "%s", a.host.logs);
     host_stop(&guest.host);
@@ -548,10 +551,10 @@ TEST(a_full_list_of_guests_admits_one_when_another_closes)
         host_say(&guests[i].host, "g", "hello");
     }
     RUN_UNTIL(contains(a.host.logs, "too many guests"), SOON_MS);
-    check_heard(&guests[0], &a);
+    check_delivered(&guests[0], &a);
     host_stop(&guests[0].host);
-    check_heard(&a, last);
-    check_heard(last, &a);
+    check_delivered(&a, last);
+    check_delivered(last, &a);
     for (int i = 1; i <= GUESTS_MAX; i++) {
         host_stop(&guests[i].host);
     }
