@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The local bus before the suite for all transports.
+// Runs the conformance suite on the local bus.
 #include "local_fixture.h"
 
 int main(void)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The example of a transport of a user's own, built as he would, before the suite for all.
+// Runs the conformance suite on the example transport, examples/peers.c. Like a user's own
+// transport, it is built against the public API alone.
 #include "conformance.h"
 #include "examples/peers.h"
 
@@ -12,7 +13,7 @@ static int port;
 static char addresses[CONFORMANCE_ENDS_MAX][16], others[CONFORMANCE_ENDS_MAX][64];
 static struct actor_transport_option options[CONFORMANCE_ENDS_MAX][2];
 
-// Each end has a loopback address of its own, and names all others.
+// Each endpoint has its own loopback address, and lists all others.
 static void choose_addresses(void)
 {
     port = free_port(SOCK_DGRAM);
@@ -36,11 +37,11 @@ static void write_address(int end, struct actor_transport_config *config)
     config->options = options[end];
 }
 
-// --- Whoever reaches the port can be hostile ---------------------------------------------------
+// --- A sender of malformed datagrams -----------------------------------------------------------
 
 static int hostile_fd;
 
-static void become_hostile(struct host *host)
+static void start_hostile(struct host *host)
 {
     write_address(0, &host->config);
     hostile_fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -60,7 +61,7 @@ static size_t write_datagram(const char *group, const char *payload, void *out, 
     return (size_t)snprintf(out, size, "actor/%s%c%s", group, 0, payload);
 }
 
-static void end_hostility(void)
+static void stop_hostile(void)
 {
     close(hostile_fd);
 }
@@ -70,11 +71,11 @@ static const struct conformance fixture = {
     .ops = &peers_transport,
     .set_up = choose_addresses,
     .address = write_address,
-    .hostile_begin = become_hostile,
+    .hostile_begin = start_hostile,
     .hostile_send = send_hostile,
     .hostile_message = write_datagram,
-    .hostile_end = end_hostility,
-    .reorders = true, // UDP may do all of this, though it seldom does on a loopback
+    .hostile_end = stop_hostile,
+    .reorders = true, // UDP may reorder and repeat, although it seldom does on loopback
     .repeats = true,
     .window = 32,
     .burst_loss = LOSES_UNTOLD,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// UDP multicast before the suite for all transports. There is no server; its place is taken by the
-// interface, which is switched off and on.
+// Runs the conformance suite on UDP multicast. There is no server, so the interface stands in for
+// one, and is switched off and on.
 #include "transport/conformance.h"
 #include "transport/network.h"
 #include "transports/transports.h"
@@ -49,11 +49,11 @@ static void switch_off(int end)
     }
 }
 
-// --- A host of this network that means harm ----------------------------------------------------
+// --- A host on the same network that sends malformed datagrams ---------------------------------
 
 static int hostile = -1;
 
-static void become_hostile(struct host *host)
+static void start_hostile(struct host *host)
 {
     hostile = network_far_socket(AF_INET);
     ck_assert_int_eq(setsockopt(hostile, SOL_SOCKET, SO_BINDTODEVICE, "eth0", sizeof "eth0"), 0);
@@ -69,14 +69,14 @@ static void send_hostile(const void *bytes, size_t len)
                      (ssize_t)len);
 }
 
-static size_t write_letter(const char *its_group, const char *payload, void *out, size_t size)
+static size_t write_datagram(const char *group_name, const char *payload, void *out, size_t size)
 {
-    int len = snprintf(out, size, "actr%cstranger%cactor%c%s%s", 1, 5, (int)strlen(its_group),
-                       its_group, payload);
+    int len = snprintf(out, size, "actr%cstranger%cactor%c%s%s", 1, 5, (int)strlen(group_name),
+                       group_name, payload);
     return (size_t)len;
 }
 
-static void end_hostility(void)
+static void stop_hostile(void)
 {
     close(hostile);
 }
@@ -89,18 +89,18 @@ static const struct conformance fixture = {
     .address = write_address,
     .start = switch_on,
     .kill = switch_off,
-    .hostile_begin = become_hostile,
+    .hostile_begin = start_hostile,
     .hostile_send = send_hostile,
-    .hostile_message = write_letter,
-    .hostile_end = end_hostility,
-    .window = 64, // a queue of Debian's default size has room for five times as many
+    .hostile_message = write_datagram,
+    .hostile_end = stop_hostile,
+    .window = 64, // a queue of Debian's default size holds five times as many
     .burst_loss = LOSES_COUNTED,
     .reader_keeps = 256,
     .reader_loss = LOSES_COUNTED,
     .delivery_ms = 2000, // a queue may be long
     .up_ms = 1000,
     .down_ms = 1000,
-    .return_ms = 3000, // the kernel tells of cables once a second
+    .return_ms = 3000, // the kernel reports carrier changes once a second
 };
 
 int main(void)

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: MIT
-// The suite: more than can be taken at once, and readers that do not come (M3).
+// The conformance tests for overload (rule M3): bursts of messages, and readers that are slow or
+// frozen. endpoints.h explains the endpoints and their numbered messages. `fixture` describes the
+// transport under test (conformance.h).
 #include "endpoints.h"
 #include "harness/test.h"
 
 enum {
-    STALL_MS = 500, // nothing blocks; a busy machine may do so
-    TURN = 1000,    // the loops run once in so many messages of a burst
-    SLOW_TURN = 25, // a slow one's loop runs once in so many messages
-    OWN_MAX = 8,    // packets of the reader's own among those that are lost, where they come back
+    STALL_MS = 500,     // no call may block, but a busy machine may delay one
+    BURST_BATCH = 1000, // messages of a burst between two runs of the loops
+    SLOW_BATCH = 25,    // messages between two runs of a slow reader's loop
+    OWN_MAX = 8,        // echoes of the reader's own packets that may count as lost
 };
 
 static int burst_count(void)
@@ -35,12 +37,12 @@ static void check_loss(enum conformance_loss loss, uint64_t missing)
         ck_assert_uint_eq(missing, 0);
         break;
     case LOSES_COUNTED:
-        ck_assert_uint_ge(told_lost(), missing);
-        ck_assert_uint_le(told_lost(), missing + OWN_MAX);
+        ck_assert_uint_ge(reported_losses(), missing);
+        ck_assert_uint_le(reported_losses(), missing + OWN_MAX);
         break;
     case LOSES_TOLD:
-        ck_assert_msg((missing > 0) == (told_lost() > 0), "missing: %d, told: %d", (int)missing,
-                      (int)told_lost());
+        ck_assert_msg((missing > 0) == (reported_losses() > 0), "missing: %d, told: %d",
+                      (int)missing, (int)reported_losses());
         break;
     case LOSES_UNTOLD:
         break;
@@ -49,44 +51,46 @@ static void check_loss(enum conformance_loss loss, uint64_t missing)
 
 FIXTURE(.set_up = set_up_ends, .tear_down = tear_down_ends, .timeout_s = CONFORMANCE_TIMEOUT_S);
 
-TEST(delivers_a_paced_burst)
+TEST(paced_burst_arrives_without_loss)
 {
     start_ends(3, "g");
-    say_paced(0, "g", burst_count());
-    ck_assert_int_eq(heard_count(1, 0), burst_count());
-    ck_assert_int_eq(heard_count(2, 0), burst_count());
-    ck_assert_uint_eq(told_lost(), 0);
+    send_paced(0, "g", burst_count());
+    ck_assert_int_eq(received_count(1, 0), burst_count());
+    ck_assert_int_eq(received_count(2, 0), burst_count());
+    ck_assert_uint_eq(reported_losses(), 0);
     check_stalls();
 }
 
-// In order, as far as that is promised, and the rest accounted for; then all is as before. A sender
-// may tell what it could not send when it is closed.
-TEST(accounts_for_a_burst)
+// The messages that arrive are in order, if the transport promises that, and delivery works again
+// afterwards. The sender is closed before the losses are checked, because it may report them only
+// then.
+TEST(losses_of_an_unpaced_burst_are_reported_as_declared)
 {
     start_ends(3, "g");
     for (int i = 0; i < burst_count(); i++) {
-        say(0, "g");
-        if (i % TURN == 0) {
+        send_next(0, "g");
+        if (i % BURST_BATCH == 0) {
             hosts_turn(0);
         }
     }
-    get_through(0, 1, "g");
-    get_through(0, 2, "g");
-    int sent = say(0, "g");
-    RUN_UNTIL(all_heard(0, sent), fixture->delivery_ms);
+    send_until_received(0, 1, "g");
+    send_until_received(0, 2, "g");
+    int sent = send_next(0, "g");
+    RUN_UNTIL(all_received(0, sent), fixture->delivery_ms);
     check_stalls();
     host_close(&ends[0], true);
     RUN_UNTIL(ends[0].closeds == 1, 2000);
     for (int at = 1; at < 3; at++) {
-        ck_assert_int_ge(heard_count(at, 0), fixture->window);
-        ck_assert(fixture->reorders || disorder_count(at, 0) == 0);
+        ck_assert_int_ge(received_count(at, 0), fixture->window);
+        ck_assert(fixture->reorders || reordered_count(at, 0) == 0);
     }
     check_loss(fixture->burst_loss,
-               2 * (uint64_t)sent - (uint64_t)(heard_count(1, 0) + heard_count(2, 0)));
+               2 * (uint64_t)sent - (uint64_t)(received_count(1, 0) + received_count(2, 0)));
 }
 
-// The others get everything meanwhile; then it reads what was kept, and hears what is new.
-TEST(a_frozen_reader_costs_the_others_nothing)
+// The other reader receives everything meanwhile. The frozen reader then receives what was buffered
+// for it, and new messages too.
+TEST(frozen_reader_causes_no_loss_for_the_others)
 {
     int count = fixture->reader_keeps + beyond_count();
     // With a short keepalive, the reader would lose its link if this takes long. All ends get the
@@ -99,36 +103,36 @@ TEST(a_frozen_reader_costs_the_others_nothing)
     }
     RUN_UNTIL(ends[0].is_up && ends[1].is_up && ends[2].is_up, fixture->up_ms);
     ends[2].frozen = true;
-    say_paced(0, "g", count);
-    ck_assert_int_eq(heard_count(1, 0), count);
+    send_paced(0, "g", count);
+    ck_assert_int_eq(received_count(1, 0), count);
     check_stalls();
     ends[2].frozen = false;
-    get_through(0, 2, "g");
-    RUN_UNTIL(heard_count(2, 0) >= fixture->reader_keeps, fixture->delivery_ms);
-    int sent = say(0, "g");
-    RUN_UNTIL(all_heard(0, sent), fixture->delivery_ms);
-    ck_assert(fixture->reorders || disorder_count(2, 0) == 0);
+    send_until_received(0, 2, "g");
+    RUN_UNTIL(received_count(2, 0) >= fixture->reader_keeps, fixture->delivery_ms);
+    int sent = send_next(0, "g");
+    RUN_UNTIL(all_received(0, sent), fixture->delivery_ms);
+    ck_assert(fixture->reorders || reordered_count(2, 0) == 0);
     host_close(&ends[0], true);
     RUN_UNTIL(ends[0].closeds == 1, 2000);
     ck_assert_int_eq(ends[2].downs, 0);
-    check_loss(fixture->reader_loss, (uint64_t)(sent - heard_count(2, 0)));
+    check_loss(fixture->reader_loss, (uint64_t)(sent - received_count(2, 0)));
 }
 
-TEST(a_slow_reader_costs_the_others_nothing)
+TEST(slow_reader_causes_no_loss_for_the_others)
 {
     start_ends(3, "g");
-    for (int i = 0; i < beyond_count(); i += SLOW_TURN) {
+    for (int i = 0; i < beyond_count(); i += SLOW_BATCH) {
         ends[2].frozen = true;
-        say_paced(0, "g", SLOW_TURN);
+        send_paced(0, "g", SLOW_BATCH);
         ends[2].frozen = false;
         hosts_turn(0);
     }
-    ck_assert_int_eq(heard_count(1, 0), beyond_count());
-    get_through(0, 2, "g");
-    int sent = say(0, "g");
-    RUN_UNTIL(all_heard(0, sent), fixture->delivery_ms);
+    ck_assert_int_eq(received_count(1, 0), beyond_count());
+    send_until_received(0, 2, "g");
+    int sent = send_next(0, "g");
+    RUN_UNTIL(all_received(0, sent), fixture->delivery_ms);
     check_stalls();
     host_close(&ends[0], true);
     RUN_UNTIL(ends[0].closeds == 1, 2000);
-    check_loss(fixture->reader_loss, (uint64_t)(sent - heard_count(2, 0)));
+    check_loss(fixture->reader_loss, (uint64_t)(sent - received_count(2, 0)));
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The suite: the end, orderly or at any moment, and what is left after it.
+// The conformance tests for close(): it may be orderly or abrupt, works at any moment, and leaves
+// nothing behind. endpoints.h explains the endpoints and their numbered messages. `fixture`
+// describes the transport under test (conformance.h).
 #include "endpoints.h"
 #include "harness/test.h"
 
 enum {
-    CLOSED_MS = 1600, // an orderly one, which may take a second
+    CLOSED_MS = 1600, // an orderly close may take a second
     MOMENTS = 16,
     CYCLES = 5,
 };
@@ -15,18 +17,18 @@ TEST(an_orderly_close_delivers_what_was_sent)
 {
     start_ends(3, "g");
     for (int i = 0; i < fixture->window; i++) {
-        say(0, "g");
+        send_next(0, "g");
     }
     host_close(&ends[0], true);
     RUN_UNTIL(ends[0].closeds == 1, CLOSED_MS);
     for (int i = 1; i <= fixture->window; i++) {
-        RUN_UNTIL(all_heard(0, i), fixture->delivery_ms);
+        RUN_UNTIL(all_received(0, i), fixture->delivery_ms);
     }
     ck_assert_int_eq(ends[0].downs, 0);
-    get_through(1, 2, "g"); // the others go on
+    send_until_received(1, 2, "g"); // the others are not affected
 }
 
-static void close_it(struct host *end)
+static void close_orderly(struct host *end)
 {
     host_close(end, true);
 }
@@ -39,52 +41,53 @@ static void close_inside_message(struct host *end, const char *group, const void
     host_close(end, true);
 }
 
-// A host fails when it is told anything after close() but that it is complete.
-TEST(may_be_closed_inside_up)
+// The host fails the test if any callback except closed() follows close().
+TEST(close_works_inside_up_callback)
 {
     struct host *end = prepare_end();
-    end->in_up = close_it;
+    end->in_up = close_orderly;
     host_open(end);
     host_join(end, "g");
     RUN_UNTIL(end->closeds == 1, fixture->up_ms + CLOSED_MS);
     ck_assert_int_eq(end->ups, 1);
 }
 
-TEST(may_be_closed_inside_message)
+TEST(close_inside_message_callback_ends_the_messages)
 {
     start_ends(3, "g");
     ends[1].in_message = close_inside_message;
     for (int i = 0; i < fixture->window; i++) {
-        say(0, "g");
+        send_next(0, "g");
     }
     RUN_UNTIL(ends[1].closeds == 1, fixture->delivery_ms + CLOSED_MS);
     ck_assert_int_eq(ends[1].messages, 1);
-    get_through(0, 2, "g");
+    send_until_received(0, 2, "g");
 }
 
-TEST(may_be_closed_inside_down, .unless = fixture->kill == NULL)
+TEST(close_works_inside_down_callback, .unless = fixture->kill == NULL)
 {
     start_ends(1, "g");
-    ends[0].in_down = close_it;
+    ends[0].in_down = close_orderly;
     fixture->kill(0);
     RUN_UNTIL(ends[0].closeds == 1, fixture->down_ms + CLOSED_MS);
     ck_assert_int_eq(ends[0].downs, 1);
 }
 
-// After so many rounds of the loops.
-static void close_after(struct host *end, int turns)
+// Opens the endpoint, and closes it after `iterations` runs of the loops: orderly if that number is
+// even.
+static void close_after(struct host *end, int iterations)
 {
     host_open(end);
     host_join(end, "g");
-    for (int i = 0; i < turns; i++) {
+    for (int i = 0; i < iterations; i++) {
         hosts_turn(10);
     }
-    host_close(end, turns % 2 == 0);
+    host_close(end, iterations % 2 == 0);
     RUN_UNTIL(end->closeds == 1, CLOSED_MS);
     remove_end();
 }
 
-TEST(may_be_closed_at_any_moment)
+TEST(close_works_at_any_moment_after_open)
 {
     start_ends(1, "g");
     for (int i = 0; i < MOMENTS; i++) {
@@ -93,7 +96,7 @@ TEST(may_be_closed_at_any_moment)
     ck_assert_int_eq(ends[0].downs, 0);
 }
 
-TEST(may_be_closed_between_two_attempts, .unless = fixture->kill == NULL)
+TEST(close_works_between_two_connection_attempts, .unless = fixture->kill == NULL)
 {
     start_ends(1, "g");
     fixture->kill(0);
@@ -103,18 +106,18 @@ TEST(may_be_closed_between_two_attempts, .unless = fixture->kill == NULL)
     }
 }
 
-TEST(closes_though_its_server_is_frozen, .unless = fixture->freeze == NULL)
+TEST(close_completes_although_the_server_is_frozen, .unless = fixture->freeze == NULL)
 {
     start_ends(1, "g");
     fixture->freeze(0);
-    say(0, "g");
+    send_next(0, "g");
     host_close(&ends[0], true);
     RUN_UNTIL(ends[0].closeds == 1, CLOSED_MS);
 }
 
-// Whoever ends out of order has said nothing before: an agent of Serf crashes when a stream ends
-// that it is about to tell of an event, and only an orderly end waits for that.
-static void live_and_end(bool orderly)
+// The endpoint sends only before an orderly close. A Serf agent crashes if a stream ends just
+// before the agent delivers an event on it, and only an orderly close waits for that event.
+static void open_and_close(bool orderly)
 {
     struct host *end = prepare_end();
     host_open(end);
@@ -129,13 +132,13 @@ static void live_and_end(bool orderly)
     remove_end();
 }
 
-// The first one may leave what a library keeps for ever.
-TEST(leaves_no_descriptor_behind)
+// The first cycle does not count, because a library may open descriptors that it keeps for ever.
+TEST(close_leaks_no_descriptor)
 {
-    live_and_end(true);
+    open_and_close(true);
     int before = count_fds();
     for (int i = 0; i < CYCLES; i++) {
-        live_and_end(i % 2 == 0);
+        open_and_close(i % 2 == 0);
     }
     RUN_UNTIL(count_fds() == before, 1000);
 }

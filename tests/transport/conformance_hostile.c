@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
-// The suite: bytes from one who means harm, or from one who is broken. They cost neither the
-// process nor memory; the link works after them, or comes up again and then works.
+// The conformance test for malformed input, as from an attacker or a broken server. Such input must
+// neither crash the process nor exhaust its memory, and the link must work afterwards, if need be
+// after a reconnect. The fixture's `hostile_` functions (conformance.h) deliver the input.
 //
-// A seed decides what is sent; CONFORMANCE_SEED=n in the environment sets another one.
+// A seed determines the input. CONFORMANCE_SEED=N in the environment selects another seed.
 #include "endpoints.h"
 #include "harness/test.h"
 
@@ -11,18 +12,19 @@
 #include <sys/resource.h>
 
 enum {
-    STRING_MAX = 60000,
-    STRINGS = 1000,      // or as many as can be sent ...
-    STRINGS_MS = 1000,   // ... in so long
-    BETWEEN_CHECKS = 20, // strings
+    INPUT_MAX = 60000,
+    INPUTS = 1000,       // the test sends this many inputs,
+    INPUTS_MS = 1000,    // unless this time runs out first
+    BETWEEN_CHECKS = 20, // inputs between two checks that the link works
     GROWTH_MAX_KB = 64 * 1024,
 };
 
 static struct host victim;
 static uint64_t seed, state;
 static char awaited[32];
-static bool has_come;
+static bool has_arrived;
 
+// Returns a pseudo-random number that is less than `below`.
 static uint32_t draw(uint32_t below)
 {
     state += UINT64_C(0x9e3779b97f4a7c15);
@@ -31,9 +33,9 @@ static uint32_t draw(uint32_t below)
     return (uint32_t)((mixed >> 33) % below);
 }
 
-// --- Strings of each kind ----------------------------------------------------------------------
+// --- The kinds of malformed input --------------------------------------------------------------
 
-static size_t write_good(unsigned char *out, const char *payload)
+static size_t write_valid(unsigned char *out, const char *payload)
 {
     return fixture->hostile_message("g", payload, out, 1024);
 }
@@ -53,12 +55,12 @@ static size_t random_bytes(unsigned char *out)
 
 static size_t truncated_message(unsigned char *out)
 {
-    return draw((uint32_t)write_good(out, "truncated"));
+    return draw((uint32_t)write_valid(out, "truncated"));
 }
 
 static size_t altered_message(unsigned char *out)
 {
-    uint32_t len = (uint32_t)write_good(out, "altered");
+    uint32_t len = (uint32_t)write_valid(out, "altered");
     for (uint32_t changes = 1 + draw(4); changes > 0; changes--) {
         out[draw(len)] = (unsigned char)draw(256);
     }
@@ -68,21 +70,21 @@ static size_t altered_message(unsigned char *out)
 // Writes a message that is too long, and perhaps claims to be longer still.
 static size_t enormous_message(unsigned char *out)
 {
-    uint32_t len = (uint32_t)write_good(out, "enormous");
+    uint32_t len = (uint32_t)write_valid(out, "enormous");
     if (draw(2) == 0) {
         memset(out + draw(len), 0xff, 1 + draw(4));
     }
-    return len + write_random(out + len, STRING_MAX - 4096 - draw(30000));
+    return len + write_random(out + len, INPUT_MAX - 4096 - draw(30000));
 }
 
 static size_t garbage_between_messages(unsigned char *out)
 {
-    size_t len = write_good(out, "before");
+    size_t len = write_valid(out, "before");
     len += write_random(out + len, 1 + draw(64));
-    return len + write_good(out + len, "behind");
+    return len + write_valid(out + len, "behind");
 }
 
-static size_t write_string(unsigned char *out)
+static size_t write_input(unsigned char *out)
 {
     static size_t (*const kinds[])(unsigned char *) = {random_bytes, truncated_message,
                                                        altered_message, enormous_message,
@@ -90,31 +92,31 @@ static size_t write_string(unsigned char *out)
     return kinds[draw(sizeof kinds / sizeof *kinds)](out);
 }
 
-// --- Whoever brings them -----------------------------------------------------------------------
+// --- Sending the input, and checking the link --------------------------------------------------
 
 static void note_message(struct host *host, const char *group, const void *bytes, size_t len)
 {
     (void)host;
     ck_assert_str_eq(group, "g");
-    has_come |= len == strlen(awaited) && memcmp(bytes, awaited, len) == 0;
+    has_arrived |= len == strlen(awaited) && memcmp(bytes, awaited, len) == 0;
 }
 
-static bool brings_good_message(void)
+static bool delivers_valid_message(void)
 {
     static int number;
-    unsigned char good[1024];
+    unsigned char valid[1024];
     snprintf(awaited, sizeof awaited, "good %d", ++number);
-    has_come = false;
-    for (int tries = 0; tries < 5 && !has_come; tries++) {
+    has_arrived = false;
+    for (int tries = 0; tries < 5 && !has_arrived; tries++) {
         int64_t again_ns = now_ns() + patience_ns(20);
-        fixture->hostile_send(good, write_good(good, awaited));
-        RUN_UNTIL(has_come || now_ns() > again_ns, SOON_MS);
+        fixture->hostile_send(valid, write_valid(valid, awaited));
+        RUN_UNTIL(has_arrived || now_ns() > again_ns, SOON_MS);
     }
-    return has_come;
+    return has_arrived;
 }
 
-// Lets no bytes come for as long as it takes to notice that: a stream may wait for the rest of what
-// it was promised.
+// Sends nothing until the transport notices the silence. A transport that reads a stream may be
+// waiting for the rest of a frame whose length was false.
 static void keep_silent(void)
 {
     int downs = victim.downs;
@@ -125,7 +127,7 @@ static void keep_silent(void)
 
 static void check_works(void)
 {
-    for (int tries = 0; !brings_good_message(); tries++) {
+    for (int tries = 0; !delivers_valid_message(); tries++) {
         ck_assert_msg(tries < 2, "it does not recover (CONFORMANCE_SEED=%llu):%s",
                       (unsigned long long)seed, hosts_report());
         keep_silent();
@@ -139,15 +141,15 @@ static long resident_kb(void)
     return usage.ru_maxrss;
 }
 
-static void withstand(void)
+static void send_malformed_inputs(void)
 {
-    static unsigned char string[STRING_MAX];
+    static unsigned char input[INPUT_MAX];
     int recovery_ms = fixture->frozen_ms + fixture->return_ms + fixture->up_ms;
     long before_kb = resident_kb();
-    int64_t end_ns = now_ns() + STRINGS_MS * INT64_C(1000000);
-    for (int i = 1; i <= STRINGS && now_ns() < end_ns; i++) {
+    int64_t end_ns = now_ns() + INPUTS_MS * INT64_C(1000000);
+    for (int i = 1; i <= INPUTS && now_ns() < end_ns; i++) {
         RUN_UNTIL(victim.is_up, recovery_ms);
-        fixture->hostile_send(string, write_string(string));
+        fixture->hostile_send(input, write_input(input));
         hosts_turn(1);
         if (i % BETWEEN_CHECKS == 0) {
             check_works();
@@ -157,7 +159,7 @@ static void withstand(void)
     ck_assert_int_lt(resident_kb() - before_kb, GROWTH_MAX_KB);
 }
 
-static void begin(void)
+static void start_victim(void)
 {
     const char *preference = getenv("CONFORMANCE_SEED");
     seed = state = preference != NULL ? strtoull(preference, NULL, 10) : 1;
@@ -171,7 +173,7 @@ static void begin(void)
     check_works();
 }
 
-static void end(void)
+static void stop_victim(void)
 {
     host_close(&victim, false);
     RUN_UNTIL(victim.closeds == 1, 2000);
@@ -181,9 +183,9 @@ static void end(void)
 
 FIXTURE(.set_up = set_up_ends, .tear_down = tear_down_ends, .timeout_s = CONFORMANCE_TIMEOUT_S);
 
-TEST(withstands_hostile_bytes, .unless = fixture->hostile_begin == NULL)
+TEST(link_survives_malformed_input_in_bounded_memory, .unless = fixture->hostile_begin == NULL)
 {
-    begin();
-    withstand();
-    end();
+    start_victim();
+    send_malformed_inputs();
+    stop_victim();
 }

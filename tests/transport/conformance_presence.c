@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: MIT
-// The suite: who is there, for transports that can tell.
+// The conformance tests for presence notifications, by which a transport reports who is there. They
+// are skipped for a transport that has none. endpoints.h explains the endpoints. `fixture`
+// describes the transport under test (conformance.h).
 #include "endpoints.h"
 #include "harness/test.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-// The last that an end was told of another, in whatever group: "+ABOUT", "-", or "" for nothing.
-static const char *told(int at, int of)
+// Returns the last notification that endpoint `at` has received about endpoint `of`, in any group:
+// "+ANNOUNCEMENT" for here, "-" for gone, or "" if there was none.
+static const char *last_notification(int at, int of)
 {
     static char last[sizeof ends[0].peers];
     char lines[sizeof ends[0].peers];
@@ -20,17 +23,17 @@ static const char *told(int at, int of)
         char *about = strchr(line, ' ');
         ck_assert_ptr_nonnull(about);
         *about++ = '\0';
-        const char *slash = strchr(line, '/'), *whom = slash != NULL ? slash + 1 : line + 1;
-        if (strcmp(whom, name) == 0) {
+        const char *slash = strchr(line, '/'), *peer_name = slash != NULL ? slash + 1 : line + 1;
+        if (strcmp(peer_name, name) == 0) {
             snprintf(last, sizeof last, "%c%s", line[0], about);
         }
     }
     return last;
 }
 
-static bool is_told(int at, int of, const char *expected)
+static bool is_notified(int at, int of, const char *expected)
 {
-    return strcmp(told(at, of), expected) == 0;
+    return strcmp(last_notification(at, of), expected) == 0;
 }
 
 static void announce(int end, const char *about)
@@ -38,19 +41,19 @@ static void announce(int end, const char *about)
     ck_assert_int_eq(host_announce(&ends[end], about), 0);
 }
 
-static void await_told(int at, int of, const char *expected)
+static void await_notified(int at, int of, const char *expected)
 {
-    RUN_UNTIL(is_told(at, of, expected), fixture->told_ms);
+    RUN_UNTIL(is_notified(at, of, expected), fixture->told_ms);
 }
 
-static const char *const abouts[] = {"{\"n\":0}", "{\"n\":1}", "{\"n\":2}"};
-static const char *const heres[] = {"+{\"n\":0}", "+{\"n\":1}", "+{\"n\":2}"};
+static const char *const announcements[] = {"{\"n\":0}", "{\"n\":1}", "{\"n\":2}"};
+static const char *const arrivals[] = {"+{\"n\":0}", "+{\"n\":1}", "+{\"n\":2}"};
 
-static void await_all_told(int count)
+static void await_all_notified(int count)
 {
     for (int at = 0; at < count; at++) {
         for (int of = 0; of < count; of++) {
-            await_told(at, of, at == of ? "" : heres[of]);
+            await_notified(at, of, at == of ? "" : arrivals[of]);
         }
     }
 }
@@ -59,92 +62,94 @@ static void start_and_announce(int count)
 {
     start_ends(count, "g");
     for (int i = 0; i < count; i++) {
-        announce(i, abouts[i]);
+        announce(i, announcements[i]);
     }
 }
 
 FIXTURE(.set_up = set_up_ends, .tear_down = tear_down_ends, .timeout_s = CONFORMANCE_TIMEOUT_S);
 
-TEST(tells_each_of_the_others, .unless = fixture->told_ms == 0)
+TEST(each_node_is_notified_of_all_others_but_not_of_itself, .unless = fixture->told_ms == 0)
 {
     start_and_announce(3);
-    await_all_told(3);
+    await_all_notified(3);
 }
 
-TEST(tells_what_was_announced_before_up, .unless = fixture->told_ms == 0)
+TEST(announcement_made_before_up_reaches_the_others, .unless = fixture->told_ms == 0)
 {
     host_open(prepare_end());
     host_join(&ends[0], "g");
-    announce(0, abouts[0]);
+    announce(0, announcements[0]);
     start_ends(1, "g");
-    await_told(1, 0, heres[0]);
+    await_notified(1, 0, arrivals[0]);
 }
 
-TEST(tells_who_comes_later, .unless = fixture->told_ms == 0)
+TEST(newcomer_is_notified_of_the_nodes_already_there, .unless = fixture->told_ms == 0)
 {
     start_and_announce(2);
-    await_all_told(2);
+    await_all_notified(2);
     start_ends(1, "g");
-    await_told(2, 0, heres[0]);
-    await_told(2, 1, heres[1]);
+    await_notified(2, 0, arrivals[0]);
+    await_notified(2, 1, arrivals[1]);
 }
 
-TEST(tells_what_has_changed, .unless = fixture->told_ms == 0)
+TEST(changed_announcement_reaches_the_others, .unless = fixture->told_ms == 0)
 {
     start_and_announce(2);
-    await_all_told(2);
+    await_all_notified(2);
     announce(0, "{\"n\":{\"of\":[\"\\\"}\",7]}}");
     announce(0, "{\"n\":9}");
-    await_told(1, 0, "+{\"n\":9}");
+    await_notified(1, 0, "+{\"n\":9}");
 }
 
 static void check_close(bool orderly)
 {
     start_and_announce(3);
-    await_all_told(3);
+    await_all_notified(3);
     host_close(&ends[0], orderly);
-    await_told(1, 0, "-");
-    await_told(2, 0, "-");
-    ck_assert(is_told(1, 2, heres[2]));
+    await_notified(1, 0, "-");
+    await_notified(2, 0, "-");
+    ck_assert(is_notified(1, 2, arrivals[2]));
 }
 
-TEST(tells_who_has_ended, .unless = fixture->told_ms == 0)
+TEST(node_is_reported_gone_after_an_orderly_close, .unless = fixture->told_ms == 0)
 {
     check_close(true);
 }
 
-TEST(tells_who_was_closed_at_once, .unless = fixture->told_ms == 0)
+TEST(node_is_reported_gone_after_an_abrupt_close, .unless = fixture->told_ms == 0)
 {
     check_close(false);
 }
 
-TEST(tells_whose_server_is_gone, .unless = fixture->told_ms == 0 || !fixture->own_servers)
+TEST(node_is_reported_gone_while_its_own_server_is_dead,
+     .unless = fixture->told_ms == 0 || !fixture->own_servers)
 {
     start_and_announce(3);
-    await_all_told(3);
+    await_all_notified(3);
     fixture->kill(0);
-    RUN_UNTIL(is_told(1, 0, "-") && is_told(2, 0, "-"), fixture->gone_ms);
-    ck_assert(is_told(1, 2, heres[2]) && is_told(2, 1, heres[1]));
+    RUN_UNTIL(is_notified(1, 0, "-") && is_notified(2, 0, "-"), fixture->gone_ms);
+    ck_assert(is_notified(1, 2, arrivals[2]) && is_notified(2, 1, arrivals[1]));
     fixture->start(0);
-    RUN_UNTIL(is_told(1, 0, heres[0]) && is_told(2, 0, heres[0]),
+    RUN_UNTIL(is_notified(1, 0, arrivals[0]) && is_notified(2, 0, arrivals[0]),
               fixture->return_ms + fixture->told_ms);
 }
 
-static void close_it(struct host *host)
+static void close_orderly(struct host *host)
 {
     host_close(host, true);
 }
 
-static void leave_it(struct host *host)
+static void leave_group(struct host *host)
 {
     host_leave(host, "g");
 }
 
-// Three of whom a fourth would be told, if it did not do that when it is told of the first.
+// Starts three endpoints that announce themselves, and then a fourth, which calls `in_peer` inside
+// each of its presence notifications.
 static struct host *start_fourth(void (*in_peer)(struct host *host))
 {
     start_and_announce(3);
-    await_all_told(3);
+    await_all_notified(3);
     struct host *fourth = prepare_end();
     fourth->in_peer = in_peer;
     host_open(fourth);
@@ -152,24 +157,24 @@ static struct host *start_fourth(void (*in_peer)(struct host *host))
     return fourth;
 }
 
-// A host fails when it is told anything after close() but that it is complete.
-TEST(may_be_closed_inside_peer, .unless = fixture->told_ms == 0)
+// The host fails the test if any callback except closed() follows close().
+TEST(close_inside_peer_callback_ends_the_notifications, .unless = fixture->told_ms == 0)
 {
-    struct host *fourth = start_fourth(close_it);
+    struct host *fourth = start_fourth(close_orderly);
     RUN_UNTIL(fourth->closeds == 1, fixture->up_ms + fixture->told_ms + SOON_MS);
     ck_assert_ptr_eq(strchr(fourth->peers, '\n'), strrchr(fourth->peers, '\n'));
 }
 
-// A transport that tells of peers for all groups may go on with that after a group was left.
-TEST(may_be_left_inside_peer, .unless = fixture->told_ms == 0)
+// A transport whose notifications apply to all groups may continue them after a group was left.
+TEST(presence_works_again_after_a_leave_inside_peer_callback, .unless = fixture->told_ms == 0)
 {
-    struct host *fourth = start_fourth(leave_it);
+    struct host *fourth = start_fourth(leave_group);
     RUN_UNTIL(fourth->is_up && fourth->peers[0] != '\0', fixture->up_ms + fixture->told_ms);
     fourth->in_peer = NULL;
     host_join(fourth, "g");
     announce(3, "{\"n\":3}");
     for (int of = 0; of < 3; of++) {
-        await_told(3, of, heres[of]);
+        await_notified(3, of, arrivals[of]);
     }
-    await_told(0, 3, "+{\"n\":3}");
+    await_notified(0, 3, "+{\"n\":3}");
 }

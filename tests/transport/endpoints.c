@@ -7,19 +7,19 @@
 enum {
     NUMBERS_MAX = 1 << 14,
     PACKET_BYTES_MAX = 1 << 21,
-    ASK_AGAIN_MS = 50,
+    RESEND_MS = 50,
 };
 
-// The messages that one end has heard of another.
+// The messages that one endpoint has received from another.
 struct record {
-    int count, again, disordered, highest;
+    int count, duplicates, reordered, highest;
     unsigned char times[NUMBERS_MAX];
 };
 
 const struct conformance *fixture;
 struct host ends[CONFORMANCE_ENDS_MAX];
 static int end_count;
-static int said[CONFORMANCE_ENDS_MAX]; // the last number of each
+static int last_sent[CONFORMANCE_ENDS_MAX]; // the number of each endpoint's last message
 static struct record records[CONFORMANCE_ENDS_MAX][CONFORMANCE_ENDS_MAX];
 static uint64_t lost_in_logs;
 
@@ -46,7 +46,7 @@ static void check_message(const struct host *end, const char *group, const void 
     memcpy(head, bytes, len < sizeof head ? len : sizeof head - 1);
     *from = (int)strtol(head, &rest, 10);
     *number = (int)strtol(rest, NULL, 10);
-    ck_assert_msg(*from >= 0 && *from<end_count && * number> 0 && *number <= said[*from],
+    ck_assert_msg(*from >= 0 && *from<end_count && * number> 0 && *number <= last_sent[*from],
                   "nobody has sent this: %s", head);
     ck_assert_uint_le(len, sizeof expected);
     size_t expected_len = write_message(expected, len, *from, *number, end->config.prefix, group);
@@ -59,10 +59,10 @@ static void record(struct host *end, const char *group, const void *bytes, size_
     int from, number;
     check_message(end, group, bytes, len, &from, &number);
     struct record *of = &records[end - ends][from];
-    of->disordered += number < of->highest;
+    of->reordered += number < of->highest;
     of->highest = number > of->highest ? number : of->highest;
     of->count += of->times[number] == 0;
-    of->again += of->times[number] > 0;
+    of->duplicates += of->times[number] > 0;
     of->times[number] = 1;
 }
 
@@ -72,7 +72,7 @@ static void note_loss(struct host *end, const char *line)
     lost_in_logs += fixture->lost_in_line != NULL ? fixture->lost_in_line(line) : 0;
 }
 
-// --- The ends ----------------------------------------------------------------------------------
+// --- Endpoints ---------------------------------------------------------------------------------
 
 struct host *prepare_end_alone(void)
 {
@@ -113,22 +113,22 @@ void start_ends(int count, const char *group)
     }
 }
 
-// --- Saying ------------------------------------------------------------------------------------
+// --- Sending -----------------------------------------------------------------------------------
 
-int try_say(int from, const char *group, size_t len)
+int try_send_next(int from, const char *group, size_t len)
 {
     static unsigned char bytes[PACKET_BYTES_MAX];
-    int number = said[from] + 1;
+    int number = last_sent[from] + 1;
     ck_assert_int_lt(number, NUMBERS_MAX);
     len = write_message(bytes, len, from, number, ends[from].config.prefix, group);
     int result = host_send(&ends[from], group, bytes, len);
-    said[from] += result == 0;
+    last_sent[from] += result == 0;
     return result == 0 ? number : result;
 }
 
-int say(int from, const char *group)
+int send_next(int from, const char *group)
 {
-    int number = try_say(from, group, MESSAGE_BYTES);
+    int number = try_send_next(from, group, MESSAGE_BYTES);
     ck_assert_int_gt(number, 0);
     return number;
 }
@@ -138,9 +138,9 @@ static bool listens(int at, int from)
     return at != from && ends[at].transport != NULL && !ends[at].frozen;
 }
 
-static int least_heard(int from)
+static int least_received(int from)
 {
-    int least = said[from];
+    int least = last_sent[from];
     for (int at = 0; at < end_count; at++) {
         int count = records[at][from].count;
         least = listens(at, from) && count < least ? count : least;
@@ -148,61 +148,62 @@ static int least_heard(int from)
     return least;
 }
 
-void say_paced(int from, const char *group, int count)
+void send_paced(int from, const char *group, int count)
 {
-    int missed = said[from] - least_heard(from);
+    int missed = last_sent[from] - least_received(from);
     for (int i = 0; i < count; i++) {
-        say(from, group);
-        RUN_UNTIL(said[from] - least_heard(from) - missed < fixture->window, fixture->delivery_ms);
+        send_next(from, group);
+        RUN_UNTIL(last_sent[from] - least_received(from) - missed < fixture->window,
+                  fixture->delivery_ms);
     }
-    RUN_UNTIL(said[from] - least_heard(from) == missed, fixture->delivery_ms);
+    RUN_UNTIL(last_sent[from] - least_received(from) == missed, fixture->delivery_ms);
 }
 
-void get_through(int from, int to, const char *group)
+void send_until_received(int from, int to, const char *group)
 {
     int64_t end_ns = now_ns() + patience_ns(SOON_MS);
-    int before = said[from];
+    int before = last_sent[from];
     while (records[to][from].highest <= before) {
-        int64_t again_ns = now_ns() + ASK_AGAIN_MS * INT64_C(1000000);
-        say(from, group);
+        int64_t again_ns = now_ns() + RESEND_MS * INT64_C(1000000);
+        send_next(from, group);
         RUN_UNTIL(records[to][from].highest > before || now_ns() > again_ns, SOON_MS);
         ck_assert_msg(now_ns() < end_ns, "nothing comes through:%s", hosts_report());
     }
 }
 
-// --- Hearing -----------------------------------------------------------------------------------
+// --- Receiving ---------------------------------------------------------------------------------
 
-bool heard(int at, int from, int number)
+bool has_received(int at, int from, int number)
 {
     return records[at][from].times[number] > 0;
 }
 
-bool all_heard(int from, int number)
+bool all_received(int from, int number)
 {
     for (int at = 0; at < end_count; at++) {
-        if (listens(at, from) && !heard(at, from, number)) {
+        if (listens(at, from) && !has_received(at, from, number)) {
             return false;
         }
     }
     return true;
 }
 
-int heard_count(int at, int from)
+int received_count(int at, int from)
 {
     return records[at][from].count;
 }
 
-int heard_again_count(int at, int from)
+int duplicate_count(int at, int from)
 {
-    return records[at][from].again;
+    return records[at][from].duplicates;
 }
 
-int disorder_count(int at, int from)
+int reordered_count(int at, int from)
 {
-    return records[at][from].disordered;
+    return records[at][from].reordered;
 }
 
-uint64_t told_lost(void)
+uint64_t reported_losses(void)
 {
     uint64_t lost = lost_in_logs;
     for (int i = 0; i < end_count; i++) {
@@ -217,14 +218,14 @@ void set_up_ends(void)
 {
     end_count = 0;
     lost_in_logs = 0;
-    memset(said, 0, sizeof said);
+    memset(last_sent, 0, sizeof last_sent);
     memset(records, 0, sizeof records);
     if (fixture->set_up != NULL) {
         fixture->set_up();
     }
 }
 
-// Messages that are still under way do not count.
+// Messages that are still in flight are not checked.
 void tear_down_ends(void)
 {
     for (int i = 0; i < end_count; i++) {

@@ -1,48 +1,52 @@
 // SPDX-License-Identifier: MIT
-// The ends of a test of the suite, and what each has heard of the others.
+// The endpoints of a conformance test, and the messages that each has received from the others. An
+// endpoint, or "end", is a `struct host` (host.h) with one transport. Tests refer to it by its
+// index in `ends`: `from` is a sender, and `at` a receiver.
 //
-// A message says who sends it, its number, its prefix and group, and is filled with bytes that
-// follow from these; so no two are equal, and one that is altered or astray fails the test.
+// A message contains its sender, its number, its prefix and its group, and is filled with bytes
+// that follow from the number. No two messages are equal, so an altered or misdelivered one fails
+// the test.
 #ifndef TESTS_ENDS_H
 #define TESTS_ENDS_H
 
 #include "conformance.h"
 
-enum { MESSAGE_BYTES = 64 }; // of an ordinary one
+enum { MESSAGE_BYTES = 64 }; // the size of an ordinary message
 
 extern const struct conformance *fixture;
 extern struct host ends[CONFORMANCE_ENDS_MAX];
 
-// The next end, with its server running, not open yet.
+// Starts the next endpoint's server, and returns that endpoint without opening it.
 struct host *prepare_end(void);
-struct host *prepare_end_alone(void); // whether its server runs or not
-// Closes the last one; the next one prepared has its number.
+struct host *prepare_end_alone(void); // the same, but starts no server
+// Closes the last endpoint. The next one that is prepared reuses its index.
 void remove_end(void);
-// Opens that many in a group, and waits until they are up.
+// Opens `count` more endpoints in the group, and waits until they are up.
 void start_ends(int count, const char *group);
 
-// Sends the next message of an end, so long (at least 10 bytes and prefix and group). Returns its
-// number, from 1 on, or what send() returned.
-int try_say(int from, const char *group, size_t len);
-// An ordinary one, which must be taken.
-int say(int from, const char *group);
-// Says that many, no more than the fixture's window ahead of the slowest listener that runs.
-void say_paced(int from, const char *group, int count);
+// Sends an endpoint's next message with `len` bytes, or more if its header needs more. Returns the
+// message's number, which counts from 1, or the error from send().
+int try_send_next(int from, const char *group, size_t len);
+// Sends an ordinary message and returns its number. Fails the test if send() refuses it.
+int send_next(int from, const char *group);
+// Sends `count` messages, and waits until they have arrived. It stays at most the fixture's
+// `window` ahead of the slowest running receiver.
+void send_paced(int from, const char *group, int count);
 
-bool heard(int at, int from, int number);
-// Whether all other ends, but those that are frozen or closed, have heard it.
-bool all_heard(int from, int number);
-int heard_count(int at, int from); // different ones
-int heard_again_count(int at, int from);
-int disorder_count(int at, int from); // those that came after a later one
-// How many lost messages the ends have told of.
-uint64_t told_lost(void);
+bool has_received(int at, int from, int number);
+// Returns whether all other endpoints, except frozen and closed ones, have received the message.
+bool all_received(int from, int number);
+int received_count(int at, int from); // without duplicates
+int duplicate_count(int at, int from);
+int reordered_count(int at, int from); // messages that arrived after a later one
+// Returns how many lost messages the endpoints have reported, by overrun() or in their logs.
+uint64_t reported_losses(void);
 
-// Says messages until one has come through to that end, however long that takes: for when nobody
-// tells that it will.
-void get_through(int from, int to, const char *group);
+// Sends messages until one arrives at `to`. Use it where no callback shows that delivery works, as
+// after a join.
+void send_until_received(int from, int to, const char *group);
 
-// The FIXTURE of every test of the suite.
+// The FIXTURE of every conformance test.
 enum { CONFORMANCE_TIMEOUT_S = 60 };
 void set_up_ends(void);
 void tear_down_ends(void);

@@ -12,7 +12,7 @@
 
 static char top[] = "a-XXXXXX", bus[32];
 
-// A relative one, because the names of sockets are short.
+// The directory's path is relative, because the path of a socket must be short.
 static void make_directory(void)
 {
     const char *place = getenv("TMPDIR");
@@ -41,7 +41,7 @@ static void allow_directory(int end)
     unlink(bus);
 }
 
-static void put_file_there(int end)
+static void replace_with_file(int end)
 {
     (void)end;
     if (access(bus, F_OK) == 0) {
@@ -52,19 +52,19 @@ static void put_file_there(int end)
     close(fd);
 }
 
-// The sender tells, since a reader cannot know what it missed.
+// The sender logs the losses, because a reader cannot know what it has missed.
 static uint64_t lost_in_line(const char *line)
 {
     const char *count = strstr(line, "not delivered to a reader: ");
     return count != NULL ? strtoull(strchr(count, ':') + 1, NULL, 10) : 0;
 }
 
-// --- Anybody who may write the directory can be hostile ----------------------------------------
+// --- A sender of malformed datagrams -----------------------------------------------------------
 
 static int hostile_fd;
 static struct sockaddr_un victim_address;
 
-static void become_hostile(struct host *host)
+static void start_hostile(struct host *host)
 {
     write_address(0, &host->config);
     victim_address.sun_family = AF_UNIX;
@@ -86,7 +86,7 @@ static size_t write_plain(const char *group, const char *payload, void *out, siz
     return (size_t)snprintf(out, size, "%s", payload);
 }
 
-static void end_hostility(void)
+static void stop_hostile(void)
 {
     close(hostile_fd);
 }
@@ -98,12 +98,12 @@ const struct conformance local_fixture = {
     .tear_down = remove_directory,
     .address = write_address,
     .start = allow_directory,
-    .kill = put_file_there,
-    .hostile_begin = become_hostile,
+    .kill = replace_with_file,
+    .hostile_begin = start_hostile,
     .hostile_send = send_hostile,
     .hostile_message = write_plain,
-    .hostile_end = end_hostility,
-    .window = 8, // the kernel queues ten
+    .hostile_end = stop_hostile,
+    .window = 8, // the kernel queues ten datagrams
     .burst_loss = LOSES_COUNTED,
     .reader_keeps = 10,
     .reader_loss = LOSES_COUNTED,
@@ -111,6 +111,6 @@ const struct conformance local_fixture = {
     .delivery_ms = 2000,
     .up_ms = 2000,
     .down_ms = 2000,
-    .return_ms = 6000, // it is tried again after 1, 2 and 4 s
+    .return_ms = 6000, // the transport tries again after 1, 2 and 4 s
     .told_ms = 1000,
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The local bus for the suite: it is held to it, and so are transports made of it that have faults.
+// The conformance fixture for the local bus. conform_local.c runs the suite on it, and
+// test_conformance.c on copies with planted faults.
 #ifndef TESTS_LOCAL_FIXTURE_H
 #define TESTS_LOCAL_FIXTURE_H
 

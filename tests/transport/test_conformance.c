@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The suite for all transports, shown to fail where it should, and only there: on the local bus
-// with one fault at a time.
+// Tests the conformance suite itself. It runs the suite on the local bus with one planted fault at
+// a time, and checks that exactly the expected tests fail.
 #include "local_fixture.h"
 
 #include <errno.h>
@@ -11,12 +11,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static const struct actor_transport_ops *sound;
+static const struct actor_transport_ops *original;
 static struct actor_transport_ops broken;
-static const struct actor_transport_host_ops *host_ops; // the host's own
-static struct actor_transport_host_ops bent;            // what the transport is given for them
+static const struct actor_transport_host_ops *host_ops;  // the host's own callbacks
+static struct actor_transport_host_ops faulty_callbacks; // given to the transport instead
 
-// --- Faults in what it does --------------------------------------------------------------------
+// --- Faults in the transport's functions -------------------------------------------------------
 
 static int send_nine_in_ten(struct actor_transport *transport, const char *group, const void *bytes,
                             size_t len)
@@ -24,43 +24,43 @@ static int send_nine_in_ten(struct actor_transport *transport, const char *group
     static int count;
     static const char too_long[8192];
     if (++count % 10 != 0) {
-        return sound->send(transport, group, bytes, len);
+        return original->send(transport, group, bytes, len);
     }
     // Only a packet that the transport would accept is lost. An oversized one tests the connection,
     // and reaches nobody.
-    int result = sound->send(transport, group, too_long, sizeof too_long);
+    int result = original->send(transport, group, too_long, sizeof too_long);
     return result == -EMSGSIZE ? 0 : result;
 }
 
-static int send_the_beginning(struct actor_transport *transport, const char *group,
-                              const void *bytes, size_t len)
+static int send_truncated(struct actor_transport *transport, const char *group, const void *bytes,
+                          size_t len)
 {
-    return sound->send(transport, group, bytes, len < 4096 ? len : 4096);
+    return original->send(transport, group, bytes, len < 4096 ? len : 4096);
 }
 
 static int send_or_forget(struct actor_transport *transport, const char *group, const void *bytes,
                           size_t len)
 {
-    int result = sound->send(transport, group, bytes, len);
+    int result = original->send(transport, group, bytes, len);
     return result == -ENOTCONN ? 0 : result;
 }
 
-static int send_at_leisure(struct actor_transport *transport, const char *group, const void *bytes,
-                           size_t len)
+static int send_blocking_once(struct actor_transport *transport, const char *group,
+                              const void *bytes, size_t len)
 {
     static int count;
     poll(NULL, 0, ++count == 500 ? 700 : 0);
-    return sound->send(transport, group, bytes, len);
+    return original->send(transport, group, bytes, len);
 }
 
 static int open_and_leak(struct actor_transport **transport,
                          const struct actor_transport_config *config, char *why, size_t why_size)
 {
     int leaked = open("/dev/null", O_RDONLY | O_CLOEXEC);
-    return leaked < 0 ? -errno : sound->open(transport, config, why, why_size);
+    return leaked < 0 ? -errno : original->open(transport, config, why, why_size);
 }
 
-// --- Faults in what it tells -------------------------------------------------------------------
+// --- Faults in the transport's callbacks -------------------------------------------------------
 
 static void message_twice(void *host, const char *group, const void *bytes, size_t len)
 {
@@ -96,92 +96,94 @@ static void peer_here(void *host, const char *group, const struct actor_transpor
     }
 }
 
-static int open_bent(struct actor_transport **transport,
-                     const struct actor_transport_config *config, char *why, size_t why_size)
+static int open_with_faulty_callbacks(struct actor_transport **transport,
+                                      const struct actor_transport_config *config, char *why,
+                                      size_t why_size)
 {
-    struct actor_transport_config ours = *config;
+    struct actor_transport_config changed = *config;
     host_ops = config->host_ops;
-    bent.proof = host_ops->proof;
-    bent.overrun = host_ops->overrun;
-    bent.closed = host_ops->closed;
-    bent.log = host_ops->log;
-    bent.greeting = host_ops->greeting;
-    bent.peer = bent.peer != NULL ? bent.peer : host_ops->peer;
-    bent.up = bent.up != NULL ? bent.up : host_ops->up;
-    bent.down = bent.down != NULL ? bent.down : host_ops->down;
-    bent.message = bent.message != NULL ? bent.message : host_ops->message;
-    ours.host_ops = &bent;
-    return sound->open(transport, &ours, why, why_size);
+    faulty_callbacks.proof = host_ops->proof;
+    faulty_callbacks.overrun = host_ops->overrun;
+    faulty_callbacks.closed = host_ops->closed;
+    faulty_callbacks.log = host_ops->log;
+    faulty_callbacks.greeting = host_ops->greeting;
+    faulty_callbacks.peer = faulty_callbacks.peer != NULL ? faulty_callbacks.peer : host_ops->peer;
+    faulty_callbacks.up = faulty_callbacks.up != NULL ? faulty_callbacks.up : host_ops->up;
+    faulty_callbacks.down = faulty_callbacks.down != NULL ? faulty_callbacks.down : host_ops->down;
+    faulty_callbacks.message =
+        faulty_callbacks.message != NULL ? faulty_callbacks.message : host_ops->message;
+    changed.host_ops = &faulty_callbacks;
+    return original->open(transport, &changed, why, why_size);
 }
 
-// --- Which tests find them ---------------------------------------------------------------------
+// --- The tests that must find each fault -------------------------------------------------------
 
 static const struct fault {
     const char *name;
     struct actor_transport_ops ops;
-    struct actor_transport_host_ops told;
-    const char *found_by; // in the order in which they run, each followed by a space
+    struct actor_transport_host_ops callbacks;
+    const char *found_by; // test names in the order of their runs, each followed by a space
 } faults[] = {
     {.name = "none", .found_by = ""},
     {.name = "loses one packet in ten",
      .ops.send = send_nine_in_ten,
-     .found_by = "delivers_a_paced_burst "
-                 "accounts_for_a_burst "
-                 "a_frozen_reader_costs_the_others_nothing "
-                 "a_slow_reader_costs_the_others_nothing "
-                 "keeps_the_order "
-                 "delivers_nothing_twice "
-                 "takes_any_name_of_a_group "
-                 "lets_two_of_one_name_be "
-                 "carries_packets_of_any_length "},
+     .found_by = "paced_burst_arrives_without_loss "
+                 "losses_of_an_unpaced_burst_are_reported_as_declared "
+                 "frozen_reader_causes_no_loss_for_the_others "
+                 "slow_reader_causes_no_loss_for_the_others "
+                 "messages_of_one_sender_arrive_in_order "
+                 "no_message_arrives_twice "
+                 "every_legal_group_name_works "
+                 "nodes_with_the_same_name_do_not_disconnect_each_other "
+                 "packets_of_any_length_up_to_the_limit_arrive "},
     {.name = "takes packets that are too long",
-     .ops.send = send_the_beginning,
-     .found_by = "refuses_a_longer_packet "},
+     .ops.send = send_truncated,
+     .found_by = "packet_over_the_limit_is_refused "},
     {.name = "takes packets while it is down",
      .ops.send = send_or_forget,
-     .found_by = "comes_up_in_time "
-                 "sends_nothing_from_before_it_was_up "
-                 "tells_that_its_server_is_gone "
-                 "keeps_groups_apart "
-                 "joins_and_leaves_while_up "},
+     .found_by = "link_comes_up_in_time "
+                 "message_sent_before_up_is_refused_and_never_delivered "
+                 "killed_server_takes_the_link_down_with_a_reason "
+                 "message_reaches_only_its_own_group "
+                 "join_and_leave_take_effect_while_the_link_is_up "},
     {.name = "waits in a call",
-     .ops.send = send_at_leisure,
-     .found_by = "delivers_a_paced_burst "
-                 "accounts_for_a_burst "
-                 "a_frozen_reader_costs_the_others_nothing "
-                 "a_slow_reader_costs_the_others_nothing "},
+     .ops.send = send_blocking_once,
+     .found_by = "paced_burst_arrives_without_loss "
+                 "losses_of_an_unpaced_burst_are_reported_as_declared "
+                 "frozen_reader_causes_no_loss_for_the_others "
+                 "slow_reader_causes_no_loss_for_the_others "},
     {.name = "leaks a descriptor",
      .ops.open = open_and_leak,
-     .found_by = "leaves_no_descriptor_behind "},
+     .found_by = "close_leaks_no_descriptor "},
     {.name = "delivers twice",
-     .told.message = message_twice,
-     .found_by = "may_be_closed_inside_message "
-                 "delivers_nothing_twice "
-                 "may_be_left_inside_message "},
+     .callbacks.message = message_twice,
+     .found_by = "close_inside_message_callback_ends_the_messages "
+                 "no_message_arrives_twice "
+                 "leave_inside_message_callback_ends_the_groups_messages "},
     {.name = "tells a reason twice",
-     .told.down = down_twice,
-     .found_by = "may_be_closed_inside_down "
-                 "may_be_closed_between_two_attempts "
-                 "waits_for_a_server_that_starts_later "
-                 "tells_that_its_server_is_gone "
-                 "returns_with_its_server "},
+     .callbacks.down = down_twice,
+     .found_by = "close_works_inside_down_callback "
+                 "close_works_between_two_connection_attempts "
+                 "link_comes_up_when_its_server_starts_later "
+                 "killed_server_takes_the_link_down_with_a_reason "
+                 "link_returns_with_its_server_and_rejoins_its_current_groups "},
     {.name = "never comes up again",
-     .told = {.down = note_down, .up = up_once},
-     .found_by = "waits_for_a_server_that_starts_later "
-                 "returns_with_its_server "},
+     .callbacks = {.down = note_down, .up = up_once},
+     .found_by = "link_comes_up_when_its_server_starts_later "
+                 "link_returns_with_its_server_and_rejoins_its_current_groups "},
     {.name = "never tells who is gone",
-     .told.peer = peer_here,
-     .found_by = "tells_who_has_ended "
-                 "tells_who_was_closed_at_once "},
+     .callbacks.peer = peer_here,
+     .found_by = "node_is_reported_gone_after_an_orderly_close "
+                 "node_is_reported_gone_after_an_abrupt_close "},
 };
 
-static void break_it(const struct fault *fault)
+static void plant_fault(const struct fault *fault)
 {
-    sound = local_fixture.ops;
-    broken = *sound;
-    bent = fault->told;
-    broken.send = fault->ops.send != NULL ? fault->ops.send : sound->send;
-    broken.open = fault->ops.open != NULL ? fault->ops.open : open_bent;
+    original = local_fixture.ops;
+    broken = *original;
+    faulty_callbacks = fault->callbacks;
+    broken.send = fault->ops.send != NULL ? fault->ops.send : original->send;
+    broken.open = fault->ops.open != NULL ? fault->ops.open : open_with_faulty_callbacks;
 }
 
 static void list_failures(TestResult **failures, int count, char *list, size_t size)
@@ -236,7 +238,7 @@ static bool judge(const struct fault *fault, TestResult **failures, int count)
 static int run_suite(const struct fault *fault)
 {
     struct conformance fixture = local_fixture;
-    break_it(fault);
+    plant_fault(fault);
     fixture.ops = &broken;
     SRunner *runner = srunner_create(conformance_suite(&fixture));
     srunner_run_all(runner, CK_SILENT);
@@ -247,7 +249,8 @@ static int run_suite(const struct fault *fault)
     return same ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-// All side by side, since the cases mostly wait. What fails leaves its directories behind.
+// Runs all faults in parallel, because the tests mostly wait. A failing test leaves its directory
+// behind, so all of them use one scratch directory.
 int main(void)
 {
     enum { FAULTS = sizeof faults / sizeof *faults };
