@@ -152,7 +152,7 @@ TEST(denied_and_invalid_topics_are_reported)
     ck_assert_int_eq(a.counts[ACTOR_CLIENT_DOWN], 0);
 }
 
-TEST(subscribes_again_after_a_restart)
+TEST(client_subscribes_again_after_a_restart)
 {
     mosquitto_kill(&broker);
     RUN(a, a.counts[ACTOR_CLIENT_DOWN] > 0);

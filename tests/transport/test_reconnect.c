@@ -30,7 +30,7 @@ CASE("reconnect");
 
 // The loop does not run during a restart, so no attempt fails. Only the probe, which is opened when
 // the loss is handled, meets the closed port.
-TEST(reconnects_promptly_after_each_of_many_crashes)
+TEST(link_reconnects_promptly_after_each_of_many_crashes)
 {
     struct mosquitto broker;
     mosquitto_init(&broker);

@@ -609,7 +609,7 @@ TEST(close_inside_farewell_callback_ends_the_notifications, .loops = 2)
     stop_fake(&a);
 }
 
-TEST(deletes_excess_farewells_of_its_own_agent)
+TEST(node_deletes_excess_farewells_of_its_own_agent)
 {
     static const char *const keys[] = {"actor/@left/b", "actor/@left/c", "actor/@left/d",
                                        "actor/@left/e"};
