@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The parts of the simulator: chance, the queue, slots, packets, the measure and the trace.
+// Tests the simulator's components one by one: the random generator, the event queue, the counter
+// of slots, packets, the measure (which computes a run's statistics), and the trace. Times are in
+// seconds. Each test starts with an empty world and an empty measure.
 
 #include "harness/test.h"
 #include "sim/observe/measure.h"
@@ -19,7 +21,7 @@ static int64_t ns(double seconds)
     return llround(seconds * 1e9);
 }
 
-// --- Chance ------------------------------------------------------------------------------------
+// --- The random generator ------------------------------------------------------------------------
 
 static void set_up(void);
 static void tear_down(void);
@@ -27,56 +29,56 @@ static void tear_down(void);
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("Chance, queue, slots");
 
-TEST(chance_of_a_seed_is_always_the_same)
+TEST(seed_determines_the_random_sequence)
 {
-    static const uint64_t of_1[] = {UINT64_C(0xe5fdc025e13eeed5), UINT64_C(0xe85028e6b31f8e7a),
-                                    UINT64_C(0xa288ccdc266474e3)};
-    struct prng chance = {1};
+    static const uint64_t bits_of_seed_1[] = {
+        UINT64_C(0xe5fdc025e13eeed5), UINT64_C(0xe85028e6b31f8e7a), UINT64_C(0xa288ccdc266474e3)};
+    struct prng generator = {1};
     for (int i = 0; i < 3; i++) {
-        ck_assert_uint_eq(prng_bits(&chance), of_1[i]);
+        ck_assert_uint_eq(prng_bits(&generator), bits_of_seed_1[i]);
     }
     struct prng other = {2};
-    ck_assert_uint_ne(prng_bits(&other), of_1[0]);
+    ck_assert_uint_ne(prng_bits(&other), bits_of_seed_1[0]);
 }
 
-TEST(chance_keeps_its_bounds_and_reaches_them)
+TEST(random_numbers_cover_exactly_their_range)
 {
-    struct prng chance = {1};
+    struct prng generator = {1};
     bool below[6] = {false}, between[7] = {false};
     for (int i = 0; i < 1000; i++) {
-        uint64_t number = prng_below(&chance, 6);
-        int64_t place = prng_between(&chance, -3, 3) + 3;
+        uint64_t number = prng_below(&generator, 6);
+        int64_t place = prng_between(&generator, -3, 3) + 3;
         ck_assert(number < 6 && place >= 0 && place < 7);
         below[number] = between[place] = true;
     }
     for (int i = 0; i < 7; i++) {
         ck_assert(between[i] && (i == 6 || below[i]));
     }
-    ck_assert_uint_eq(prng_below(&chance, 1), 0);
-    ck_assert_int_eq(prng_between(&chance, 5, 5), 5);
+    ck_assert_uint_eq(prng_below(&generator, 1), 0);
+    ck_assert_int_eq(prng_between(&generator, 5, 5), 5);
 }
 
-static int times_of(double share)
+static int count_successes(double share)
 {
-    struct prng chance = {1};
+    struct prng generator = {1};
     int times = 0;
     for (int i = 0; i < 10000; i++) {
-        times += prng_bernoulli(&chance, share);
+        times += prng_bernoulli(&generator, share);
     }
     return times;
 }
 
-TEST(chance_comes_true_its_share_of_the_time)
+TEST(bernoulli_trial_succeeds_at_its_probability)
 {
-    ck_assert_int_eq(times_of(0), 0);
-    ck_assert_int_eq(times_of(1), 10000);
-    ck_assert_int_ge(times_of(0.25), 2400);
-    ck_assert_int_le(times_of(0.25), 2600);
+    ck_assert_int_eq(count_successes(0), 0);
+    ck_assert_int_eq(count_successes(1), 10000);
+    ck_assert_int_ge(count_successes(0.25), 2400);
+    ck_assert_int_le(count_successes(0.25), 2600);
 }
 
-// --- The queue -----------------------------------------------------------------------------------
+// --- The event queue -----------------------------------------------------------------------------
 
-TEST(the_queue_goes_by_time_then_by_insertion)
+TEST(queue_orders_by_time_and_then_by_insertion)
 {
     static const int64_t times[] = {5, 3, 5, 1, 3, 5};
     static const uint32_t order[] = {3, 1, 4, 0, 2, 5};
@@ -99,15 +101,16 @@ static struct heap_entry take_after(struct event_heap *queue, const struct heap_
     return next;
 }
 
-// Two in, one out, then all out: many of the same time.
+// Pushes two entries for each one that it pops, and then empties the queue. Many entries have the
+// same time.
 TEST(the_queue_stays_in_order_while_it_is_used)
 {
     struct event_heap queue = {0};
-    struct prng chance = {1};
+    struct prng generator = {1};
     struct heap_entry last = {0};
     for (int i = 0; i < 1000; i++) {
         for (int j = 0; j < 2; j++) {
-            int64_t wait_ns = prng_between(&chance, 1, 20);
+            int64_t wait_ns = prng_between(&generator, 1, 20);
             event_heap_push(&queue, (struct heap_entry){.at_ns = last.at_ns + wait_ns});
         }
         last = take_after(&queue, &last);
@@ -121,8 +124,9 @@ TEST(the_queue_stays_in_order_while_it_is_used)
 
 // --- Slots -------------------------------------------------------------------------------------
 
-// A cycle of 10 and a gap of 1.5: a slot begins 7 s after the last at the earliest.
-TEST(slots_begin_long_after_each_other)
+// With a cycle of 10 s and a gap of 1.5 s, a beacon begins a new slot only from 7 s after the start
+// of the last one. An earlier beacon counts as a collision.
+TEST(early_beacon_is_a_collision_and_begins_no_slot)
 {
     struct slots slots = {0};
     ck_assert(slots_beacon(&slots, &params_default, ns(1)));
@@ -135,17 +139,17 @@ TEST(slots_begin_long_after_each_other)
     ck_assert(!slots.is_collided);
 }
 
-TEST(a_lone_node_opens_slots_a_gap_and_two_slacks_before_its_cycle_ends)
+TEST(renewal_of_a_lone_node_begins_a_slot_in_a_long_cycle)
 {
     struct slots slots = {0};
     struct params params = params_default;
-    params.cycle_ns = ns(4000); // slack 4.075
+    params.cycle_ns = ns(4000); // the slack is then 4.075 s
     ck_assert(slots_beacon(&slots, &params, ns(1)));
     ck_assert(!slots_beacon(&slots, &params, ns(3980)));
     ck_assert(slots_beacon(&slots, &params, ns(1 + 4000 - 1.5 - 8.15)));
 }
 
-TEST(a_slot_that_has_ended_before_its_time_is_followed_by_the_next)
+TEST(beacon_after_an_early_end_begins_a_new_slot)
 {
     struct slots slots = {0};
     slots_beacon(&slots, &params_default, ns(1));
@@ -156,7 +160,7 @@ TEST(a_slot_that_has_ended_before_its_time_is_followed_by_the_next)
     ck_assert_uint_eq(slots.collided, 1);
 }
 
-TEST(slots_collide_once)
+TEST(slot_with_many_beacons_counts_as_one_collision)
 {
     struct slots slots = {0};
     for (int i = 0; i < 4; i++) {
@@ -197,7 +201,7 @@ TEST(presence_notification_names_its_peer)
     }
 }
 
-// --- The measure: nodes are real, what they report is made up ----------------------------------
+// --- The measure, fed with invented events of real nodes -----------------------------------------
 
 CASE("The measure");
 
@@ -219,19 +223,19 @@ static void tear_down(void)
     world_free(w);
 }
 
-static void tell(double at, enum world_event_type type, int node, const struct effect *effect)
+static void observe(double at, enum world_event_type type, int node, const struct effect *effect)
 {
-    const struct world_event news = {type, ns(at), node, effect, -1};
-    measure_observe(measure, &news);
+    const struct world_event observed = {type, ns(at), node, effect, -1};
+    measure_observe(measure, &observed);
 }
 
 static void report(double at, int node, const struct event *event)
 {
     const struct effect effect = {.type = EFFECT_EVENT, .event = *event};
-    tell(at, WORLD_EFFECT, node, &effect);
+    observe(at, WORLD_EFFECT, node, &effect);
 }
 
-static void lead(double at, int node, double until)
+static void begin_turn(double at, int node, double until)
 {
     report(at, node, &(struct event){.type = EVENT_TAG, .until_ns = ns(until)});
 }
@@ -244,7 +248,7 @@ static void untag(double at, int node)
 static void transmit(double at, int node, const struct message *message)
 {
     const struct effect effect = {.type = EFFECT_SEND, .send = *message};
-    tell(at, WORLD_EFFECT, node, &effect);
+    observe(at, WORLD_EFFECT, node, &effect);
 }
 
 static void beacon(double at, int node)
@@ -265,7 +269,7 @@ static void slot(double at, int node, const char *first, const char *second)
     report(at, node, &event);
 }
 
-// "n0" and so on, started at second 1.
+// Begins a run with nodes "n0", "n1" and so on, which start at 1 s.
 static void begin(int count)
 {
     measure_begin(measure, w, &params_default);
@@ -275,7 +279,7 @@ static void begin(int count)
         world_start(w, world_add(w, name, 0));
     }
     for (int i = 0; i < count; i++) {
-        tell(1, WORLD_STARTED, i, NULL);
+        observe(1, WORLD_STARTED, i, NULL);
     }
 }
 
@@ -285,21 +289,22 @@ static void end(double at)
     measure_stats(measure, &figures);
 }
 
-static void ck_spread(const struct distribution *spread, struct distribution wanted)
+static void assert_distribution(const struct distribution *actual, struct distribution expected)
 {
-    ck_assert_uint_eq(spread->count, wanted.count);
-    ck_assert_double_eq_tol(spread->min, wanted.min, 1e-9);
-    ck_assert_double_eq_tol(spread->median, wanted.median, 1e-9);
-    ck_assert_double_eq_tol(spread->p99, wanted.p99, 1e-9);
-    ck_assert_double_eq_tol(spread->max, wanted.max, 1e-9);
+    ck_assert_uint_eq(actual->count, expected.count);
+    ck_assert_double_eq_tol(actual->min, expected.min, 1e-9);
+    ck_assert_double_eq_tol(actual->median, expected.median, 1e-9);
+    ck_assert_double_eq_tol(actual->p99, expected.p99, 1e-9);
+    ck_assert_double_eq_tol(actual->max, expected.max, 1e-9);
 }
 
-// 3 to 5 one, to 7 both, to 11 one whose holder says nothing when its time is over, to 13 nobody.
-TEST(the_measure_shares_the_time_out)
+// There is one turn holder from 3 to 5 s, two until 7 s, one until 11 s, and none until 13 s. The
+// turn that ends at 11 s expires without an event.
+TEST(measure_divides_the_time_by_the_number_of_holders)
 {
     begin(2);
-    lead(3, 0, 11);
-    lead(5, 1, 12);
+    begin_turn(3, 0, 11);
+    begin_turn(5, 1, 12);
     untag(7, 1);
     end(13);
     ck_assert_double_eq_tol(figures.tagged_share[0], 0.2, 1e-9);
@@ -308,33 +313,33 @@ TEST(the_measure_shares_the_time_out)
     ck_assert_double_eq_tol(figures.virtual_s, 12, 1e-9);
 }
 
-// Takeovers of 1 to 200 hundredths of a second, in no order.
-TEST(the_measure_spreads_its_samples)
+// The takeovers take 0.01 to 2 s, in a scattered order.
+TEST(measure_gives_the_distribution_of_its_samples)
 {
     begin(2);
     for (int i = 0; i < 200; i++) {
         double at = 10 * i + 10;
-        lead(at, 0, at + 8);
-        tell(at + 1, WORLD_KILLED, 0, NULL);
-        lead(at + 1 + (i * 7 % 200 + 1) / 100.0, 1, at + 8);
+        begin_turn(at, 0, at + 8);
+        observe(at + 1, WORLD_KILLED, 0, NULL);
+        begin_turn(at + 1 + (i * 7 % 200 + 1) / 100.0, 1, at + 8);
         untag(at + 5, 1);
     }
     end(2010);
-    ck_spread(&figures.takeover_s, (struct distribution){200, 0.01, 1, 1.98, 2});
-    ck_spread(&figures.first_tag_s, (struct distribution){1, 9, 9, 9, 9});
-    ck_spread(&figures.turns, (struct distribution){2, 200, 200, 200, 200});
+    assert_distribution(&figures.takeover_s, (struct distribution){200, 0.01, 1, 1.98, 2});
+    assert_distribution(&figures.first_tag_s, (struct distribution){1, 9, 9, 9, 9});
+    assert_distribution(&figures.turns, (struct distribution){2, 200, 200, 200, 200});
     ck_assert_uint_eq(figures.heal_s.count, 0);
 }
 
-TEST(the_measure_gathers_runs)
+TEST(measure_accumulates_several_runs)
 {
     for (int i = 0; i < 3; i++) {
         begin(1);
-        lead(2 + i, 0, 10);
+        begin_turn(2 + i, 0, 10);
         untag(6, 0);
         end(11);
     }
-    ck_spread(&figures.first_tag_s, (struct distribution){3, 1, 2, 3, 3});
+    assert_distribution(&figures.first_tag_s, (struct distribution){3, 1, 2, 3, 3});
     ck_assert_double_eq_tol(figures.virtual_s, 30, 1e-9);
     ck_assert_double_eq_tol(figures.tagged_share[1], (4 + 3 + 2) / 24.0, 1e-9);
 }
@@ -358,7 +363,7 @@ TEST(the_measure_counts_slots_when_the_rings_are_full)
     ck_assert_uint_eq(figures.collided, 1);
 }
 
-TEST(the_measure_says_never_when_one_ring_is_not_full)
+TEST(measure_reports_no_fill_time_while_one_ring_is_not_full)
 {
     begin(2);
     beacon(2, 0);
@@ -368,8 +373,9 @@ TEST(the_measure_says_never_when_one_ring_is_not_full)
     ck_assert_uint_eq(figures.ring_full_slots, 0);
 }
 
-// They follow one head; their rings may differ further back.
-TEST(the_measure_sees_islands_heal)
+// A partition has healed when all nodes have the same latest sender, even if the rest of their
+// rings differs.
+TEST(measure_times_the_healing_of_a_partition)
 {
     begin(2);
     slot(4, 0, "n0", NULL);
@@ -379,7 +385,7 @@ TEST(the_measure_sees_islands_heal)
     slot(9.5, 0, "n1", "n0");
     slot(12, 1, "n1", "n0");
     end(20);
-    ck_spread(&figures.heal_s, (struct distribution){1, 4.5, 4.5, 4.5, 4.5});
+    assert_distribution(&figures.heal_s, (struct distribution){1, 4.5, 4.5, 4.5, 4.5});
 }
 
 static void settle(double at, int node, size_t total)
@@ -387,37 +393,38 @@ static void settle(double at, int node, size_t total)
     report(at, node, &(struct event){.type = EVENT_SETTLED, .index = 1, .roster.count = total});
 }
 
-// From the last change until all who run have one among those who run.
-TEST(the_measure_sees_all_have_an_index)
+// The time runs from the last change until each running node has an index in a list of just the
+// running nodes.
+TEST(measure_times_the_wait_until_all_nodes_have_an_index)
 {
     begin(3);
     settle(15, 0, 3);
     settle(16, 1, 3);
     settle(18, 2, 3);
-    settle(19, 2, 3); // nothing has changed
+    settle(19, 2, 3); // no change, so no sample
     world_kill(w, 2);
-    tell(20, WORLD_KILLED, 2, NULL);
-    settle(30, 0, 2); // the other one has still that of before
+    observe(20, WORLD_KILLED, 2, NULL);
+    settle(30, 0, 2); // node 1 still has its old index
     report(31, 1, &(struct event){.type = EVENT_SETTLING});
     settle(41, 1, 2);
     end(50);
-    ck_spread(&figures.settled_s, (struct distribution){2, 17, 17, 21, 21});
+    assert_distribution(&figures.settled_s, (struct distribution){2, 17, 17, 21, 21});
 }
 
-TEST(the_measure_counts_the_members_of_each_island)
+TEST(measure_times_the_indexes_within_each_partition)
 {
     begin(2);
     settle(15, 0, 2);
     settle(15, 1, 2);
     world_set_partition(w, 1, 1);
-    tell(20, WORLD_MOVED, 1, NULL);
+    observe(20, WORLD_MOVED, 1, NULL);
     settle(32, 0, 1);
     settle(34, 1, 1);
     end(50);
-    ck_spread(&figures.settled_s, (struct distribution){2, 14, 14, 14, 14});
+    assert_distribution(&figures.settled_s, (struct distribution){2, 14, 14, 14, 14});
 }
 
-TEST(an_index_that_is_given_up_counts_no_more)
+TEST(measure_ignores_an_index_that_was_given_up)
 {
     begin(2);
     settle(15, 0, 2);
@@ -427,7 +434,7 @@ TEST(an_index_that_is_given_up_counts_no_more)
     ck_assert_uint_eq(figures.settled_s.count, 0);
 }
 
-// As the codec writes them: 16 bytes, 91 and 38.
+// The three messages are encoded in 16, 91 and 38 bytes. Two nodes run for one day.
 TEST(the_measure_counts_bytes)
 {
     struct message vers = {.type = MESSAGE_VERS, .node = name_of("n0"), .params = params_default};
@@ -440,7 +447,7 @@ TEST(the_measure_counts_bytes)
     ck_assert_double_eq_tol(figures.bytes_per_day, (16 + 91 + 38) / 2.0, 1e-9);
 }
 
-TEST(without_a_run_there_is_nothing_to_tell)
+TEST(measure_without_a_run_reports_zeros)
 {
     measure_stats(measure, &figures);
     ck_assert_uint_eq(figures.first_tag_s.count, 0);
@@ -453,13 +460,13 @@ TEST(without_a_run_there_is_nothing_to_tell)
 
 CASE("The trace");
 
-static void watch(void *context, const struct world_event *news)
+static void watch(void *context, const struct world_event *observed)
 {
     struct trace **trace = context;
-    trace_observe(*trace, news);
+    trace_observe(*trace, observed);
 }
 
-// Plays a world of two nodes for a while, and hashes its trace.
+// Runs a world of two nodes until 100 s, and hashes its trace.
 static void trace_of(uint64_t seed, FILE *out, char hex[TRACE_HASH_HEX])
 {
     struct trace *trace = NULL;
@@ -489,8 +496,7 @@ TEST(equal_worlds_have_equal_traces)
     ck_assert_str_ne(one, other);
 }
 
-// Whoever reads along changes nothing.
-TEST(a_trace_can_be_read_while_it_grows)
+TEST(printing_a_trace_does_not_change_its_hash)
 {
     char hex[TRACE_HASH_HEX], quiet[TRACE_HASH_HEX], *text = NULL;
     size_t len = 0;
@@ -517,17 +523,17 @@ static char *last_lines(const struct trace *trace)
     return text;
 }
 
-static void ck_last_lines(const struct trace *trace, const char *wanted)
+static void ck_last_lines(const struct trace *trace, const char *expected)
 {
     char *text = last_lines(trace);
-    ck_assert_str_eq(text, wanted);
+    ck_assert_str_eq(text, expected);
     free(text);
 }
 
-TEST(the_last_50_lines_are_kept)
+TEST(trace_keeps_its_last_50_lines)
 {
     struct trace *trace = trace_new(w, NULL);
-    char wanted[50 * 32], text[16];
+    char expected[50 * 32], text[16];
     size_t used = 0;
     ck_last_lines(trace, "");
     for (int i = 1; i <= 62; i++) {
@@ -537,15 +543,15 @@ TEST(the_last_50_lines_are_kept)
             ck_last_lines(trace, "1.250000 - line 1\n");
         }
         if (i > 62 - TRACE_LAST_LINES) {
-            used += (size_t)snprintf(wanted + used, sizeof wanted - used, "%d.250000 - line %d\n",
-                                     i, i);
+            used += (size_t)snprintf(expected + used, sizeof expected - used,
+                                     "%d.250000 - line %d\n", i, i);
         }
     }
-    ck_last_lines(trace, wanted);
+    ck_last_lines(trace, expected);
     trace_free(trace);
 }
 
-TEST(of_a_long_line_the_begin_is_kept)
+TEST(trace_truncates_a_long_line)
 {
     struct trace *trace = trace_new(w, NULL);
     char text[1001] = {0};
@@ -558,7 +564,7 @@ TEST(of_a_long_line_the_begin_is_kept)
     trace_free(trace);
 }
 
-TEST(what_is_done_to_nodes_is_traced)
+TEST(trace_names_each_action_on_a_node)
 {
     struct trace *trace = trace_new(w, NULL);
     world_add(w, "a", 0);
