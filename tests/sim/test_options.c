@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The command line of actor-sim: every option is taken and checked, and what is wrong is said with
-// the option and what is allowed.
+// Tests the command line of actor-sim: the defaults, each option's effect and range, and the error
+// messages, which name the option and its allowed values. The last tests cover the options and the
+// result table of campaign.h.
 
 #include "campaign.h"
 #include "harness/test.h"
@@ -12,8 +13,8 @@
 
 enum { WORDS_MAX = 40, LINE_MAX_BYTES = 256 };
 
-// Puts the words of `line` behind the first; they live as long as `text`. Returns how many there
-// are then.
+// Splits `line` into `argv`, after the program's name, and returns argc. The words point into
+// `text`.
 static int split_line(char *argv[WORDS_MAX], char text[LINE_MAX_BYTES], const char *line)
 {
     int argc = 1;
@@ -21,28 +22,28 @@ static int split_line(char *argv[WORDS_MAX], char text[LINE_MAX_BYTES], const ch
     for (char *word = strtok(text, " "); word != NULL; word = strtok(NULL, " ")) {
         argv[argc++] = word;
     }
-    optind = 0; // a program reads its command line once, and tests without fork many
+    optind = 0; // reset getopt, because tests may share a process
     return argc;
 }
 
-static int read_line(struct sim_options *options, char text[LINE_MAX_BYTES], const char *line)
+static int parse_line(struct sim_options *options, char text[LINE_MAX_BYTES], const char *line)
 {
     char *argv[WORDS_MAX] = {(char[]){"actor-sim"}};
     return sim_options_parse(options, split_line(argv, text, line), argv);
 }
 
-static void ck_read(struct sim_options *options, char text[LINE_MAX_BYTES], const char *line)
+static void assert_parses(struct sim_options *options, char text[LINE_MAX_BYTES], const char *line)
 {
-    ck_assert_msg(read_line(options, text, line) == 0, "%s", options->error);
+    ck_assert_msg(parse_line(options, text, line) == 0, "%s", options->error);
 }
 
 CASE("options");
 
-TEST(without_options_five_nodes_live_for_500_cycles)
+TEST(default_plan_runs_five_nodes_for_500_cycles)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
-    ck_read(&options, text, "");
+    assert_parses(&options, text, "");
     const struct plan *plan = &options.plan;
     ck_assert_int_eq(plan->nodes, 5);
     ck_assert_uint_eq(plan->cycles, 500);
@@ -59,14 +60,15 @@ TEST(without_options_five_nodes_live_for_500_cycles)
     ck_assert(!options.version && options.scenario == NULL);
 }
 
-TEST(the_plan_is_what_was_asked_for)
+TEST(options_set_the_fields_of_the_plan)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
-    ck_read(&options, text,
-            "--nodes 20 --cycles 7 --cycle 5 --gap 0.5 --ring 3 --latency 0.1:0.25 --loss 0.01 "
-            "--dup 0.02 --broker 200 --kill 4 --split 2:3 --hints 0.2:0.3 --hint-loss 0.04 "
-            "--takeover after-lease --settle 15 --drain 2.5");
+    assert_parses(
+        &options, text,
+        "--nodes 20 --cycles 7 --cycle 5 --gap 0.5 --ring 3 --latency 0.1:0.25 --loss 0.01 "
+        "--dup 0.02 --broker 200 --kill 4 --split 2:3 --hints 0.2:0.3 --hint-loss 0.04 "
+        "--takeover after-lease --settle 15 --drain 2.5");
     const struct plan *plan = &options.plan;
     ck_assert_int_eq(plan->nodes, 20);
     ck_assert_uint_eq(plan->cycles, 7);
@@ -90,39 +92,39 @@ TEST(the_plan_is_what_was_asked_for)
     ck_assert_int_eq(plan->drain_ns, 5 * NS_PER_S / 2);
 }
 
-TEST(switches_are_seen)
+TEST(seed_flags_and_file_names_are_parsed)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
-    ck_read(&options, text,
-            "--seed 9 --json --trace --plot --help --version --scenario file "
-            "--html page");
+    assert_parses(&options, text,
+                  "--seed 9 --json --trace --plot --help --version --scenario file "
+                  "--html page");
     ck_assert_uint_eq(options.seed, 9);
     ck_assert(options.json && options.trace && options.plot && options.help && options.version);
     ck_assert_str_eq(options.scenario, "file");
     ck_assert_str_eq(options.html, "page");
 }
 
-TEST(runs_are_as_many_as_asked_for)
+TEST(runs_option_sets_the_number_of_runs)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
-    ck_read(&options, text, "--runs 3");
+    assert_parses(&options, text, "--runs 3");
     ck_assert_uint_eq(options.runs, 3);
 }
 
-TEST(one_latency_is_the_only_one_there_is)
+TEST(single_latency_is_constant_and_the_default_follows_the_gap)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
-    ck_read(&options, text, "--latency 0.2");
+    assert_parses(&options, text, "--latency 0.2");
     ck_assert_int_eq(options.plan.latency.min_ns, NS_PER_S / 5);
     ck_assert_int_eq(options.plan.latency.max_ns, NS_PER_S / 5);
-    ck_read(&options, text, "--gap 2");
-    ck_assert_int_eq(options.plan.latency.max_ns, NS_PER_S / 10); // of the gap that was asked for
+    assert_parses(&options, text, "--gap 2");
+    ck_assert_int_eq(options.plan.latency.max_ns, NS_PER_S / 10); // follows the given gap
 }
 
-// The ends of what is allowed.
+// The limits of each option's range.
 static const char *const good[] = {
     "--nodes 1",
     "--nodes 10000",
@@ -162,11 +164,11 @@ static const char *const good[] = {
     "--runs 1000000000",
 };
 
-TEST(what_is_allowed_is_taken, .loops = sizeof good / sizeof *good)
+TEST(values_at_the_limits_are_accepted, .loops = sizeof good / sizeof *good)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
-    ck_read(&options, text, good[_i]);
+    assert_parses(&options, text, good[_i]);
 }
 
 #define NODES "must be 1 to 10000"
@@ -256,20 +258,20 @@ static const struct {
     {"--runs 1000000001", "--runs 1000000001: " RUNS},
 };
 
-TEST(what_is_wrong_is_said_with_the_option, .loops = sizeof bad / sizeof *bad)
+TEST(invalid_command_line_is_refused_with_its_reason, .loops = sizeof bad / sizeof *bad)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
-    ck_assert_int_eq(read_line(&options, text, bad[_i].line), -1);
+    ck_assert_int_eq(parse_line(&options, text, bad[_i].line), -1);
     ck_assert_str_eq(options.error, bad[_i].error);
 }
 
-TEST(a_long_argument_is_shown_in_part)
+TEST(long_argument_is_truncated_in_the_error_message)
 {
     struct sim_options options;
     char text[LINE_MAX_BYTES];
     ck_assert_int_eq(
-        read_line(&options, text, "--seed 0123456789012345678901234567890123456789012345"), -1);
+        parse_line(&options, text, "--seed 0123456789012345678901234567890123456789012345"), -1);
     ck_assert_str_eq(options.error, "--seed 0123456789012345678901234567890123456789: " SEED);
 }
 
@@ -283,7 +285,7 @@ static int read_campaign(struct campaign *campaign, char text[LINE_MAX_BYTES], c
     return campaign_read(campaign, argc, argv);
 }
 
-TEST(a_campaign_is_what_was_asked_for)
+TEST(campaign_options_are_parsed)
 {
     struct campaign campaign;
     char text[LINE_MAX_BYTES];
@@ -291,7 +293,7 @@ TEST(a_campaign_is_what_was_asked_for)
     ck_assert(campaign.only == NULL && campaign.first == 0 && campaign.runs == 0);
     ck_assert(!campaign.list && !campaign.table);
     int at = read_campaign(&campaign, text, "--only hints --first 20000001 7 --runs 25000 --list");
-    ck_assert_int_eq(at, 8); // other words come last
+    ck_assert_int_eq(at, 8); // getopt moves the other arguments to the end
     ck_assert_str_eq(campaign.only, "hints");
     ck_assert_uint_eq(campaign.first, 20000001);
     ck_assert_uint_eq(campaign.runs, 25000);
@@ -303,14 +305,14 @@ TEST(a_campaign_is_what_was_asked_for)
 static const char *const bad_campaigns[] = {"--runs 0",   "--runs -1", "--first x",
                                             "--first 1x", "--only",    "--what"};
 
-TEST(a_campaign_of_something_else_is_refused, .loops = sizeof bad_campaigns / sizeof *bad_campaigns)
+TEST(invalid_campaign_option_is_refused, .loops = sizeof bad_campaigns / sizeof *bad_campaigns)
 {
     struct campaign campaign;
     char text[LINE_MAX_BYTES];
     ck_assert_int_eq(read_campaign(&campaign, text, bad_campaigns[_i]), -1);
 }
 
-TEST(a_table_has_what_was_broken)
+TEST(campaign_table_shows_the_violated_invariants)
 {
     const struct row rows[] = {
         {.name = "calm", .runs = 7},

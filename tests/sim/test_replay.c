@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Records: what an engine has taken and decided comes out again when it is played, and a record
-// that was cut or changed is refused or comes out otherwise. The one that is recorded is "m", in a
-// group with "a" and "b", whose beacons it hears.
+// Tests the recording and replay of an engine's steps. A record has a checkpoint of the state, and
+// then a line of JSON for each input and the decisions that it caused. A replay must reach the same
+// decisions, and must notice a record that was truncated or changed.
+//
+// The fixture is the engine of node "m" with a recorder. run_scenario() feeds it inputs, among them
+// the beacons of "a" and "b". A test then dumps the record into `text`, and replays it with or
+// without a change.
 #include "core/checkpoint.h"
 #include "core/wire/codec.h"
 #include "harness/test.h"
@@ -16,15 +20,15 @@
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
 
-// --- The one that is recorded --------------------------------------------------------------------
+// --- The recorded node ---------------------------------------------------------------------------
 
 static struct engine *engine;
 static struct recorder *recorder;
 static int64_t now_ns;
 static uint64_t draws;
-static char *text; // the record, as told last
+static char *text; // the record, as last dumped
 static size_t text_len;
-static char said[1 << 21]; // by the replay
+static char output[1 << 21]; // of the last replay
 
 static uint32_t draw(void *context)
 {
@@ -60,29 +64,30 @@ static void tear_down(void)
     text = NULL;
 }
 
-static void step(struct input input, const struct received_packet *heard)
+static void step(struct input input, const struct received_packet *received)
 {
     static struct effects effects;
     input.now_ns = now_ns;
-    recorder_begin(recorder, engine, &input, heard);
+    recorder_begin(recorder, engine, &input, received);
     engine_step(engine, &input, &effects);
     recorder_end(recorder, engine, &effects);
 }
 
-static void hear(const struct message *sent)
+static void receive(const struct message *sent)
 {
     static struct message message;
-    static struct members_buffer room;
+    static struct members_buffer names_buffer;
     uint8_t packet[MESSAGE_MAX_BYTES];
-    struct received_packet heard = {.packet = packet, .is_view = sent->type == MESSAGE_VIEW};
-    heard.len = codec_encode(sent, packet, sizeof packet);
-    enum drop drop = heard.is_view ? codec_decode_view(packet, heard.len, &room, &message)
-                                   : codec_decode(packet, heard.len, &message);
+    struct received_packet received = {.packet = packet, .is_view = sent->type == MESSAGE_VIEW};
+    received.len = codec_encode(sent, packet, sizeof packet);
+    enum drop drop = received.is_view
+                         ? codec_decode_view(packet, received.len, &names_buffer, &message)
+                         : codec_decode(packet, received.len, &message);
     ck_assert_int_eq(drop, DROP_NONE);
-    step((struct input){.type = INPUT_MESSAGE, .message = &message}, &heard);
+    step((struct input){.type = INPUT_MESSAGE, .message = &message}, &received);
 }
 
-static void pass(int64_t span_ns)
+static void advance(int64_t span_ns)
 {
     int64_t until_ns = now_ns + span_ns;
     while (engine_deadline_ns(engine) <= until_ns) {
@@ -92,37 +97,37 @@ static void pass(int64_t span_ns)
     now_ns = until_ns;
 }
 
-static void hear_turn(const char *who, const char *before)
+static void receive_beacon(const char *sender, const char *predecessor)
 {
-    struct message beacon = {.type = MESSAGE_PING, .node = name_of(who)};
+    struct message beacon = {.type = MESSAGE_PING, .node = name_of(sender)};
     beacon.value = (struct value){(const uint8_t *)"\x05", 1};
-    beacon.history = (struct history){2, {beacon.node, name_of(before)}};
-    hear(&beacon);
+    beacon.history = (struct history){2, {beacon.node, name_of(predecessor)}};
+    receive(&beacon);
 }
 
-static void hear_vers(const char *who)
+static void receive_vers(const char *sender)
 {
-    hear(&(struct message){.type = MESSAGE_VERS,
-                           .node = name_of(who),
-                           .params = params_default,
-                           .nonce = 5,
-                           .rules = RULES_CURRENT});
+    receive(&(struct message){.type = MESSAGE_VERS,
+                              .node = name_of(sender),
+                              .params = params_default,
+                              .nonce = 5,
+                              .rules = RULES_CURRENT});
 }
 
-// Turns of all three, with every kind of input.
-static void live(int turns)
+// Feeds the engine many kinds of input, and `turns` beacons that alternate between "a" and "b".
+static void run_scenario(int turns)
 {
     struct params params = params_default;
     const struct name names[] = {name_of("a"), name_of("m")};
     step((struct input){.type = INPUT_LINK_UP, .limits = {.packet_max = 2000, .crowd = 3}}, NULL);
     step((struct input){.type = INPUT_PEER_PRESENT, .peer = {name_of("b"), 9}}, NULL);
     step((struct input){.type = INPUT_PEER_KEEPALIVE, .keepalive = {name_of("b"), 120}}, NULL);
-    hear_vers("a");
-    hear_vers("b");
-    hear(&(struct message){.type = MESSAGE_VIEW,
-                           .node = names[0],
-                           .view = 4,
-                           .members = {.count = 2, .names = names}});
+    receive_vers("a");
+    receive_vers("b");
+    receive(&(struct message){.type = MESSAGE_VIEW,
+                              .node = names[0],
+                              .view = 4,
+                              .members = {.count = 2, .names = names}});
     step((struct input){.type = INPUT_VALUE, .value = {(const uint8_t *)"\x07", 1}}, NULL);
     step((struct input){.type = INPUT_AWAY, .span_ns = 60 * NS_PER_S}, NULL);
     step((struct input){.type = INPUT_DISABLE}, NULL);
@@ -130,15 +135,15 @@ static void live(int turns)
     params.version = 1;
     step((struct input){.type = INPUT_PARAMS, .params = &params}, NULL);
     for (int turn = 0; turn < turns; turn++) {
-        hear_turn(turn % 2 == 0 ? "a" : "b", turn % 2 == 0 ? "b" : "a");
-        pass(params.cycle_ns + 2 * params.gap_ns);
+        receive_beacon(turn % 2 == 0 ? "a" : "b", turn % 2 == 0 ? "b" : "a");
+        advance(params.cycle_ns + 2 * params.gap_ns);
         step((struct input){.type = INPUT_ACK, .sent_ns = now_ns}, NULL);
     }
     step((struct input){.type = INPUT_HAND_OVER_TURN, .name = name_of("a")}, NULL);
     step((struct input){.type = INPUT_PEER_ASKED, .name = name_of("b")}, NULL);
     step((struct input){.type = INPUT_PEER_GONE, .peer = {name_of("b"), 9}}, NULL);
     step((struct input){.type = INPUT_DRAINED}, NULL);
-    pass(30 * NS_PER_S);
+    advance(30 * NS_PER_S);
     step((struct input){.type = INPUT_LINK_DOWN}, NULL);
     step((struct input){.type = INPUT_STOP}, NULL);
 }
@@ -150,13 +155,13 @@ static void write_text(void *file, const char *line, size_t len)
     ck_assert_uint_eq(fwrite(line, 1, len, file), len);
 }
 
-static bool tell(void)
+static bool dump_record(void)
 {
     free(text);
     FILE *file = open_memstream(&text, &text_len);
-    bool is_told = recorder_dump(recorder, "g", "m", write_text, file);
+    bool is_dumped = recorder_dump(recorder, "g", "m", write_text, file);
     fclose(file);
-    return is_told;
+    return is_dumped;
 }
 
 static int count_lines(void)
@@ -168,8 +173,9 @@ static int count_lines(void)
     return count;
 }
 
-// Puts other text in the place of the first that is found; what it says stays in `said`.
-static enum replay play(const char *from, const char *to)
+// Replays the record with the first occurrence of `from` replaced by `to`, or unchanged if both are
+// NULL. The replay prints into `output`.
+static enum replay replay_changed(const char *from, const char *to)
 {
     char *changed = NULL, *at = from != NULL ? strstr(text, from) : text;
     size_t len;
@@ -179,8 +185,8 @@ static enum replay play(const char *from, const char *to)
     fputs(to != NULL ? to : "", file);
     fputs(at + (from != NULL ? strlen(from) : 0), file);
     fclose(file);
-    memset(said, 0, sizeof said);
-    FILE *in = fmemopen(changed, len, "r"), *out = fmemopen(said, sizeof said - 1, "w");
+    memset(output, 0, sizeof output);
+    FILE *in = fmemopen(changed, len, "r"), *out = fmemopen(output, sizeof output - 1, "w");
     enum replay result = replay(in, "FILE", out, out);
     fclose(in);
     fclose(out);
@@ -193,29 +199,29 @@ static enum replay play(const char *from, const char *to)
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("records");
 
-TEST(what_was_decided_is_decided_again)
+TEST(replay_reaches_the_recorded_decisions)
 {
-    live(9);
-    ck_assert(tell());
-    ck_assert_msg(play(NULL, NULL) == REPLAY_SAME, "%s", said);
-    ck_assert_ptr_nonnull(strstr(said, "m in group g: "));
-    ck_assert_ptr_nonnull(strstr(said, " < b ping b a\n"));
-    ck_assert_ptr_nonnull(strstr(said, " tag slot="));
+    run_scenario(9);
+    ck_assert(dump_record());
+    ck_assert_msg(replay_changed(NULL, NULL) == REPLAY_SAME, "%s", output);
+    ck_assert_ptr_nonnull(strstr(output, "m in group g: "));
+    ck_assert_ptr_nonnull(strstr(output, " < b ping b a\n"));
+    ck_assert_ptr_nonnull(strstr(output, " tag slot="));
 }
 
-TEST(the_last_thousand_are_always_there, .loops = 4)
+TEST(long_record_keeps_the_latest_steps_and_replays, .loops = 4)
 {
     static const int turns[] = {100, 300, 700, 1100};
-    live(turns[_i]);
-    ck_assert(tell());
+    run_scenario(turns[_i]);
+    ck_assert(dump_record());
     ck_assert_int_ge(count_lines() - 1,
                      RECORDER_SEGMENT_STEPS < 3 * turns[_i] ? RECORDER_SEGMENT_STEPS : 0);
     ck_assert_int_le(count_lines() - 1, 2 * RECORDER_SEGMENT_STEPS);
-    ck_assert_msg(play(NULL, NULL) == REPLAY_SAME, "%s", said + strlen(said) - 500);
-    ck_assert_ptr_nonnull(strstr(said, " < stop\n")); // the last one
+    ck_assert_msg(replay_changed(NULL, NULL) == REPLAY_SAME, "%s", output + strlen(output) - 500);
+    ck_assert_ptr_nonnull(strstr(output, " < stop\n")); // the last input
 }
 
-// What differs, in the input, the chance or the decision.
+// Each replacement changes an input, a random number or a decision.
 static const char *const changes[][2] = {
     {"\"input\": \"enable\"", "\"input\": \"disable\""},
     {"\"input\": \"link-down\"", "\"input\": \"drained\""},
@@ -225,13 +231,13 @@ static const char *const changes[][2] = {
     {"\"next_ns\": ", "\"next_ns\": 1"},
 };
 
-TEST(a_difference_is_found, .loops = COUNT(changes))
+TEST(replay_reports_a_changed_step, .loops = COUNT(changes))
 {
-    live(3);
-    ck_assert(tell());
-    ck_assert_int_eq(play(changes[_i][0], changes[_i][1]), REPLAY_DIFFERS);
-    ck_assert_ptr_nonnull(strstr(said, "DIFFERENCE at line "));
-    ck_assert_ptr_nonnull(strstr(said, " < stop\n")); // the last input
+    run_scenario(3);
+    ck_assert(dump_record());
+    ck_assert_int_eq(replay_changed(changes[_i][0], changes[_i][1]), REPLAY_DIFFERS);
+    ck_assert_ptr_nonnull(strstr(output, "DIFFERENCE at line "));
+    ck_assert_ptr_nonnull(strstr(output, " < stop\n")); // the last input
 }
 
 // Changes the recorded text in place; `to` is as long as `from`.
@@ -253,27 +259,27 @@ static const char *const foreign[][2] = {
 
 TEST(a_record_of_other_rules_is_printed_in_full, .loops = COUNT(foreign))
 {
-    live(3);
-    ck_assert(tell());
+    run_scenario(3);
+    ck_assert(dump_record());
     overwrite("{\"record\": \"0", "{\"record\": \"X");
-    ck_assert_int_eq(play(NULL, NULL), REPLAY_SAME);
-    ck_assert_int_eq(play(foreign[_i][0], foreign[_i][1]), REPLAY_DIFFERS);
+    ck_assert_int_eq(replay_changed(NULL, NULL), REPLAY_SAME);
+    ck_assert_int_eq(replay_changed(foreign[_i][0], foreign[_i][1]), REPLAY_DIFFERS);
     int inputs = 0;
-    for (const char *at = said; (at = strstr(at, " < ")) != NULL; at++) {
+    for (const char *at = output; (at = strstr(at, " < ")) != NULL; at++) {
         inputs++;
     }
     ck_assert_int_eq(inputs, count_lines() - 1);
-    ck_assert_ptr_nonnull(strstr(said, " < b ping b a\n"));
-    ck_assert_ptr_nonnull(strstr(said, " < here incarnation=9 b\n"));
-    ck_assert_ptr_nonnull(strstr(said, " tag slot="));
-    ck_assert_ptr_nonnull(strstr(said, "cannot be re-executed"));
+    ck_assert_ptr_nonnull(strstr(output, " < b ping b a\n"));
+    ck_assert_ptr_nonnull(strstr(output, " < here incarnation=9 b\n"));
+    ck_assert_ptr_nonnull(strstr(output, " tag slot="));
+    ck_assert_ptr_nonnull(strstr(output, "cannot be re-executed"));
     text[text_len - 9] = '\0';
-    ck_assert_int_eq(play(foreign[_i][0], foreign[_i][1]), REPLAY_UNREADABLE);
+    ck_assert_int_eq(replay_changed(foreign[_i][0], foreign[_i][1]), REPLAY_UNREADABLE);
 }
 
-// What cannot be read, and a word of the sentence.
+// Replacements that make the record invalid, each with a part of the expected message.
 static const struct {
-    const char *from, *to, *sentence;
+    const char *from, *to, *error;
 } forged[] = {
     {"{\"record\"", "{\"recorded\"", "line 1: invalid header"},
     {"\"image\": \"", "\"image\": \"0", "line 1: the field \"image\" is not a valid checkpoint"},
@@ -298,23 +304,23 @@ static const struct {
     {"\"did\"", "\"done\"", "\"did\" must be a list"},
 };
 
-TEST(what_is_forged_is_refused_in_a_sentence, .loops = COUNT(forged))
+TEST(invalid_record_is_refused_with_its_reason, .loops = COUNT(forged))
 {
-    live(3);
-    ck_assert(tell());
-    enum replay result = play(forged[_i].from, forged[_i].to);
-    ck_assert_msg(result == REPLAY_UNREADABLE && strstr(said, forged[_i].sentence) != NULL,
-                  "%d: %s", (int)result, said + (strlen(said) > 900 ? strlen(said) - 900 : 0));
-    ck_assert_ptr_nonnull(strstr(said, "actor-sim: FILE: "));
+    run_scenario(3);
+    ck_assert(dump_record());
+    enum replay result = replay_changed(forged[_i].from, forged[_i].to);
+    ck_assert_msg(result == REPLAY_UNREADABLE && strstr(output, forged[_i].error) != NULL, "%d: %s",
+                  (int)result, output + (strlen(output) > 900 ? strlen(output) - 900 : 0));
+    ck_assert_ptr_nonnull(strstr(output, "actor-sim: FILE: "));
 }
 
-TEST(a_record_that_was_cut_is_refused)
+TEST(truncated_record_is_refused)
 {
-    live(3);
-    ck_assert(tell());
+    run_scenario(3);
+    ck_assert(dump_record());
     for (size_t len = text_len - 2; len > 0; len -= len / 9 + 1) {
         text[len] = '\0';
-        ck_assert_int_eq(play(NULL, NULL), REPLAY_UNREADABLE);
+        ck_assert_int_eq(replay_changed(NULL, NULL), REPLAY_UNREADABLE);
     }
 }
 
@@ -324,30 +330,30 @@ static void on_abort(int signal)
     _exit(EXIT_SUCCESS);
 }
 
-// A state is a number after the other, and what is wrong in one is an assertion's business at last;
-// memory stays whole.
-TEST(a_state_with_any_byte_changed_ends_in_order, .loops = 64)
+// A checkpoint is a plain series of numbers, so a changed digit may give an impossible state. An
+// assertion may then end the replay, and with it this run of the test. Any other crash fails.
+TEST(corrupt_checkpoint_causes_at_most_a_failed_assertion, .loops = 64)
 {
-    live(3);
-    ck_assert(tell());
+    run_scenario(3);
+    ck_assert(dump_record());
     signal(SIGABRT, on_abort);
     char *image = strstr(text, "\"image\": \"") + strlen("\"image\": \"");
     size_t len = strcspn(image, "\"");
     for (size_t i = (size_t)_i; i < len; i += 64) {
         char digit = image[i];
         image[i] = digit == 'f' ? '0' : 'f';
-        play(NULL, NULL);
+        replay_changed(NULL, NULL);
         image[i] = digit;
     }
 }
 
-TEST(of_too_many_nodes_there_is_no_record)
+TEST(state_with_too_many_nodes_is_not_dumped)
 {
     step((struct input){.type = INPUT_LINK_UP}, NULL);
     for (int i = 0; i < 5000; i++) {
         char name[16];
         snprintf(name, sizeof name, "node-%d", i);
-        hear(&(struct message){.type = MESSAGE_INIT, .node = name_of(name)});
+        receive(&(struct message){.type = MESSAGE_INIT, .node = name_of(name)});
     }
-    ck_assert(!tell());
+    ck_assert(!dump_record());
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
-// The pieces of src/strict/raft: the log in its ring, lists of members, and one member that anybody
-// may write to. Whole groups are in cluster_swarm.c and schedules.
+// Tests the parts of src/strict/raft: the log in its ring buffer, member lists, and the state
+// machine of a single member. That member has id 1 and an election timeout of 1000 ns, and the
+// tests play the other members by writing their messages. cluster_swarm.c and the directory
+// `schedules` test whole groups.
 
 #include "harness/test.h"
 #include "sim/world/prng.h"
@@ -21,13 +23,14 @@ static uint32_t random_u32(void *context)
 
 // --- The log -------------------------------------------------------------------------------------
 
+// What the test remembers of a log entry. The entry's bytes count up from `first`.
 struct copy {
     uint64_t term;
     uint32_t len;
     uint8_t first;
 };
 
-static bool is_kept(const struct raft_log *log, const struct copy *copies)
+static bool log_matches(const struct raft_log *log, const struct copy *copies)
 {
     bool is_same = true;
     for (uint64_t i = log->base + 1; i <= log->last; i++) {
@@ -68,13 +71,13 @@ TEST(log_keeps_its_entries)
         if (prng_below(&prng, 20) == 0) {
             raft_log_truncate(&log, log.base + prng_below(&prng, log.last - log.base + 1));
         }
-        ck_assert(is_kept(&log, copies));
+        ck_assert(log_matches(&log, copies));
     }
     ck_assert_uint_gt(refused, 100);
     free(headers);
 }
 
-TEST(log_keeps_room_for_its_leader)
+TEST(log_reserves_an_eighth_for_the_leaders_own_entries)
 {
     uint8_t bytes[BYTES], data[1] = {0};
     void *headers = calloc(HEADS, raft_header_bytes());
@@ -92,7 +95,7 @@ TEST(log_keeps_room_for_its_leader)
 
 // --- Members -------------------------------------------------------------------------------------
 
-TEST(majority_agrees_on_what_most_have)
+TEST(quorum_value_is_the_highest_that_a_majority_has_reached)
 {
     ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){5}, 1), 5);
     ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){5, 9}, 2), 5);
@@ -101,25 +104,25 @@ TEST(majority_agrees_on_what_most_have)
     ck_assert_uint_eq(configuration_quorum_value((uint64_t[]){1, 9, 5, 7, 3}, 5), 5);
 }
 
-TEST(members_are_read_as_written)
+TEST(member_list_round_trips_and_an_invalid_one_is_refused)
 {
-    struct raft_members members = {3, {{1, true}, {RAFT_NUMBER_MAX, false}, {77, true}}}, again;
+    struct raft_members members = {3, {{1, true}, {RAFT_NUMBER_MAX, false}, {77, true}}}, decoded;
     uint8_t bytes[CONFIGURATION_BYTES_MAX];
     uint32_t len = configuration_encode(&members, bytes);
-    ck_assert(configuration_decode(&again, bytes, len));
-    ck_assert_uint_eq(again.count, 3);
-    ck_assert(configuration_has_voter(&again, 1) && configuration_has_voter(&again, 77) &&
-              !configuration_has_voter(&again, RAFT_NUMBER_MAX));
-    ck_assert(!configuration_decode(&again, bytes, len - 1));
-    ck_assert(!configuration_decode(&again, bytes, 0));
-    ck_assert(!configuration_decode(&again, bytes + 9, 9)); // nobody votes
+    ck_assert(configuration_decode(&decoded, bytes, len));
+    ck_assert_uint_eq(decoded.count, 3);
+    ck_assert(configuration_has_voter(&decoded, 1) && configuration_has_voter(&decoded, 77) &&
+              !configuration_has_voter(&decoded, RAFT_NUMBER_MAX));
+    ck_assert(!configuration_decode(&decoded, bytes, len - 1));
+    ck_assert(!configuration_decode(&decoded, bytes, 0));
+    ck_assert(!configuration_decode(&decoded, bytes + 9, 9)); // a list without a voter
     bytes[8] = 2;
-    ck_assert(!configuration_decode(&again, bytes, len));
-    memcpy(bytes, bytes + 18, 9); // one stands there twice
-    ck_assert(!configuration_decode(&again, bytes, len));
+    ck_assert(!configuration_decode(&decoded, bytes, len));
+    memcpy(bytes, bytes + 18, 9); // a list with one id twice
+    ck_assert(!configuration_decode(&decoded, bytes, len));
 }
 
-TEST(members_change_one_at_a_time)
+TEST(member_changes_respect_the_limits_and_keep_one_voter)
 {
     struct raft_members members = {1, {{1, true}}};
     ck_assert_int_eq(configuration_change(&members, 1, RAFT_NO_MEMBER), RAFT_LAST_VOTER);
@@ -138,9 +141,9 @@ TEST(members_change_one_at_a_time)
     ck_assert_uint_eq(configuration_voter_count(&members), RAFT_VOTERS_MAX - 1);
 }
 
-// --- A member alone ------------------------------------------------------------------------------
+// --- A single member -----------------------------------------------------------------------------
 
-struct alone {
+struct fixture {
     void *memory, *headers;
     uint8_t bytes[BYTES];
     struct prng prng;
@@ -148,7 +151,7 @@ struct alone {
     struct raft_effects fx;
 };
 
-static void begin(struct alone *a, uint32_t members)
+static void begin(struct fixture *a, uint32_t members)
 {
     struct raft_saved saved = {
         .term = 1, .snapshot = {.index = 1, .term = 1}, .is_new = true, .promise_ns = 1000};
@@ -168,20 +171,20 @@ static void begin(struct alone *a, uint32_t members)
     a->raft = raft_init(a->memory, &config, &saved, 0);
 }
 
-static void setup(struct alone *a)
+static void setup(struct fixture *a)
 {
     a->memory = malloc(raft_bytes());
     a->headers = calloc(HEADS, raft_header_bytes());
     a->prng.state = 3;
 }
 
-static void teardown(struct alone *a)
+static void teardown(struct fixture *a)
 {
     free(a->memory);
     free(a->headers);
 }
 
-static bool has_effect(const struct alone *a, enum raft_effect_type type)
+static bool has_effect(const struct fixture *a, enum raft_effect_type type)
 {
     for (uint32_t i = 0; i < a->fx.count; i++) {
         if (a->fx.items[i].type == type) {
@@ -191,13 +194,13 @@ static bool has_effect(const struct alone *a, enum raft_effect_type type)
     return false;
 }
 
-static void step(struct alone *a, struct raft_input input)
+static void step(struct fixture *a, struct raft_input input)
 {
     raft_step(a->raft, &input, &a->fx);
 }
 
-// All that is to be stored is, at once.
-static void store(struct alone *a, int64_t now_ns)
+// Reports all unsaved state as stored, without any delay.
+static void store(struct fixture *a, int64_t now_ns)
 {
     struct raft_save save;
     while (raft_unsaved(a->raft, &save)) {
@@ -207,7 +210,7 @@ static void store(struct alone *a, int64_t now_ns)
 
 TEST(lone_voter_leads_once_its_vote_is_durable)
 {
-    static struct alone a;
+    static struct fixture a;
     setup(&a);
     begin(&a, 1);
     int64_t now_ns = 1000 / 8;
@@ -226,8 +229,9 @@ TEST(lone_voter_leads_once_its_vote_is_durable)
 
 // --- A leader of three ---------------------------------------------------------------------------
 
-// Makes a step, stores, and lets what is due leave. Keeps what each other member was sent last.
-static void go(struct alone *a, struct raft_message *last, struct raft_input input)
+// Applies an input, stores, and steps until nothing is due. `last` keeps the last message that was
+// sent to each other member, by its id.
+static void drive(struct fixture *a, struct raft_message *last, struct raft_input input)
 {
     for (bool is_due = true; is_due; is_due = raft_deadline_ns(a->raft) <= input.now_ns) {
         step(a, input);
@@ -241,49 +245,50 @@ static void go(struct alone *a, struct raft_message *last, struct raft_input inp
     }
 }
 
-// Says yes to all that it was asked, and that it has stored all.
-static void agree(struct alone *a, struct raft_message *last, uint64_t id, int64_t now_ns)
+// Makes member `id` respond to its last message: it grants the vote, or acknowledges the whole log.
+static void acknowledge(struct fixture *a, struct raft_message *last, uint64_t id, int64_t now_ns)
 {
     const struct raft_message *m = &last[id];
-    struct raft_message yes = {.type = m->type == RAFT_REQUEST_VOTE ? RAFT_VOTE_RESPONSE
-                                                                    : RAFT_APPEND_RESPONSE,
-                               .from = id,
-                               .to = 1,
-                               .term = m->term - m->is_pre_vote, // it has begun none yet
-                               .is_pre_vote = m->is_pre_vote,
-                               .ok = true,
-                               .round_ns = m->round_ns,
-                               .election_ns = 1000,
-                               .index = raft_last(a->raft)};
-    go(a, last, (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &yes});
+    struct raft_message response = {.type = m->type == RAFT_REQUEST_VOTE ? RAFT_VOTE_RESPONSE
+                                                                         : RAFT_APPEND_RESPONSE,
+                                    .from = id,
+                                    .to = 1,
+                                    .term = m->term - m->is_pre_vote, // a pre-vote begins no term
+                                    .is_pre_vote = m->is_pre_vote,
+                                    .ok = true,
+                                    .round_ns = m->round_ns,
+                                    .election_ns = 1000,
+                                    .index = raft_last(a->raft)};
+    drive(a, last,
+          (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &response});
 }
 
 // Elects member 1 of three. Returns the time.
-static int64_t lead_three(struct alone *a, struct raft_message *last)
+static int64_t lead_three(struct fixture *a, struct raft_message *last)
 {
     setup(a);
     begin(a, 3);
     int64_t now_ns = raft_deadline_ns(a->raft);
-    go(a, last, (struct raft_input){.now_ns = now_ns});
-    agree(a, last, 2, now_ns); // the pre-vote
-    agree(a, last, 2, now_ns); // the vote
+    drive(a, last, (struct raft_input){.now_ns = now_ns});
+    acknowledge(a, last, 2, now_ns); // the pre-vote
+    acknowledge(a, last, 2, now_ns); // the vote
     ck_assert(raft_is_leader(a->raft));
-    agree(a, last, 2, now_ns);
-    agree(a, last, 3, now_ns);
+    acknowledge(a, last, 2, now_ns);
+    acknowledge(a, last, 3, now_ns);
     return now_ns;
 }
 
 TEST(dead_voter_is_no_successor)
 {
-    static struct alone a;
+    static struct fixture a;
     struct raft_message last[4] = {0};
     struct raft_entry entry = {.type = RAFT_COMMAND, .len = 1, .data = (const uint8_t *)"x"};
     int64_t now_ns = lead_three(&a, last);
-    go(&a, last, (struct raft_input){.type = RAFT_IN_PROPOSE, .now_ns = now_ns, .entry = entry});
-    agree(&a, last, 2, now_ns); // member 2 has the longest log, and dies
+    drive(&a, last, (struct raft_input){.type = RAFT_IN_PROPOSE, .now_ns = now_ns, .entry = entry});
+    acknowledge(&a, last, 2, now_ns); // member 2 has the longest log, and dies
     for (int beat = 0; beat < 8; beat++) {
         now_ns += 100;
-        go(&a, last, (struct raft_input){.now_ns = now_ns});
+        drive(&a, last, (struct raft_input){.now_ns = now_ns});
         struct raft_message lagging = {.type = RAFT_APPEND_RESPONSE,
                                        .from = 3,
                                        .to = 1,
@@ -292,15 +297,15 @@ TEST(dead_voter_is_no_successor)
                                        .round_ns = last[3].round_ns,
                                        .election_ns = 1000,
                                        .index = raft_last(a.raft) - 1};
-        go(&a, last,
-           (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &lagging});
+        drive(&a, last,
+              (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &lagging});
     }
     ck_assert_uint_eq(raft_successor(a.raft, 2, now_ns), 0);
     ck_assert_uint_eq(raft_successor(a.raft, 3, now_ns), 3);
     ck_assert_uint_eq(raft_successor(a.raft, 3, now_ns + 1), 0);
-    go(&a, last, (struct raft_input){.type = RAFT_IN_TRANSFER, .now_ns = now_ns});
+    drive(&a, last, (struct raft_input){.type = RAFT_IN_TRANSFER, .now_ns = now_ns});
     ck_assert_int_ne(raft_lease_until_ns(a.raft), 0); // the transfer waits for member 3
-    agree(&a, last, 3, now_ns);
+    acknowledge(&a, last, 3, now_ns);
     ck_assert_int_eq(raft_lease_until_ns(a.raft), 0);
     teardown(&a);
 }
@@ -308,19 +313,19 @@ TEST(dead_voter_is_no_successor)
 CASE("Q5: last extension");
 
 // Sends the next heartbeat, which only `responder` acknowledges, or no member if that is 0.
-static void heartbeat(struct alone *a, struct raft_message last[4], uint64_t responder,
+static void heartbeat(struct fixture *a, struct raft_message last[4], uint64_t responder,
                       int64_t *now_ns)
 {
     *now_ns += 100;
-    go(a, last, (struct raft_input){.now_ns = *now_ns});
+    drive(a, last, (struct raft_input){.now_ns = *now_ns});
     if (responder != 0) {
-        agree(a, last, responder, *now_ns);
+        acknowledge(a, last, responder, *now_ns);
     }
 }
 
 TEST(cut_off_leader_reports_its_last_extension_in_time)
 {
-    static struct alone a;
+    static struct fixture a;
     struct raft_message last[4] = {0};
     int64_t now_ns = lead_three(&a, last), first_ns = raft_lease_until_ns(a.raft);
     heartbeat(&a, last, 2, &now_ns);
@@ -335,7 +340,7 @@ TEST(cut_off_leader_reports_its_last_extension_in_time)
 
 CASE("Q26: disabled leader");
 
-static struct leadership_effects poll_role(struct leadership *role, const struct alone *a,
+static struct leadership_effects poll_role(struct leadership *role, const struct fixture *a,
                                            int64_t now_ns)
 {
     struct leadership_effects fx;
@@ -346,7 +351,7 @@ static struct leadership_effects poll_role(struct leadership *role, const struct
 
 TEST(disabled_leader_passes_on_to_the_next_live_voter_once_in_a_timeout)
 {
-    static struct alone a;
+    static struct fixture a;
     struct raft_message last[4] = {0};
     struct leadership role = {.election_ns = 1000, .is_disabled = true};
     int64_t now_ns = lead_three(&a, last);
@@ -367,19 +372,19 @@ CASE("removed_leader_lets_a_retained_lease_run_out");
 
 TEST(removed_leader_lets_a_retained_lease_run_out)
 {
-    static struct alone a;
+    static struct fixture a;
     for (int is_retained = 0; is_retained < 2; is_retained++) {
         struct raft_message last[4] = {0};
         int64_t now_ns = lead_three(&a, last);
-        go(&a, last,
-           (struct raft_input){
-               .type = RAFT_IN_RETAIN, .now_ns = now_ns, .is_retained = is_retained});
-        go(&a, last,
-           (struct raft_input){
-               .type = RAFT_IN_CHANGE, .now_ns = now_ns, .change = {1, RAFT_NO_MEMBER}});
-        agree(&a, last, 2, now_ns);
-        agree(&a, last, 3, now_ns);
-        go(&a, last, (struct raft_input){.now_ns = now_ns});
+        drive(&a, last,
+              (struct raft_input){
+                  .type = RAFT_IN_RETAIN, .now_ns = now_ns, .is_retained = is_retained});
+        drive(&a, last,
+              (struct raft_input){
+                  .type = RAFT_IN_CHANGE, .now_ns = now_ns, .change = {1, RAFT_NO_MEMBER}});
+        acknowledge(&a, last, 2, now_ns);
+        acknowledge(&a, last, 3, now_ns);
+        drive(&a, last, (struct raft_input){.now_ns = now_ns});
         ck_assert(!raft_is_leader(a.raft));
         ck_assert_int_eq(last[2].type == RAFT_TIMEOUT_NOW || last[3].type == RAFT_TIMEOUT_NOW,
                          !is_retained);
@@ -389,27 +394,27 @@ TEST(removed_leader_lets_a_retained_lease_run_out)
 
 CASE("whoever_stores_last_hears_at_once_what_is_committed");
 
-// Else its own calls would be answered with the next beat.
-TEST(whoever_stores_last_hears_at_once_what_is_committed)
+// Otherwise that follower's own calls would get their responses only with the next heartbeat.
+TEST(last_follower_to_store_gets_the_commit_index_at_once)
 {
-    static struct alone a;
+    static struct fixture a;
     struct raft_message last[4] = {0};
     struct raft_entry entry = {.type = RAFT_COMMAND, .len = 1, .data = (const uint8_t *)"x"};
     int64_t now_ns = lead_three(&a, last);
-    go(&a, last, (struct raft_input){.type = RAFT_IN_PROPOSE, .now_ns = now_ns, .entry = entry});
-    agree(&a, last, 3, now_ns);
+    drive(&a, last, (struct raft_input){.type = RAFT_IN_PROPOSE, .now_ns = now_ns, .entry = entry});
+    acknowledge(&a, last, 3, now_ns);
     ck_assert_uint_eq(raft_committed(a.raft), raft_last(a.raft));
     ck_assert_uint_lt(last[2].commit, raft_last(a.raft));
-    agree(&a, last, 2, now_ns);
+    acknowledge(&a, last, 2, now_ns);
     ck_assert_uint_eq(last[2].commit, raft_last(a.raft));
     teardown(&a);
 }
 
-// --- A stranger ----------------------------------------------------------------------------------
+// --- Random and invalid messages -----------------------------------------------------------------
 
 CASE("nothing_that_is_heard_ends_a_member");
 
-// Fields that are near what could be true do most.
+// Draws a message whose fields are close to plausible values, because those reach the most code.
 static struct raft_message draw_message(struct prng *prng, const struct raft *raft,
                                         struct raft_entry *entries, uint8_t *data)
 {
@@ -432,7 +437,7 @@ static struct raft_message draw_message(struct prng *prng, const struct raft *ra
                              .catch_up = (uint32_t)prng_below(prng, 3),
                              .entries = entries};
     if (m.type == RAFT_APPEND && prng_below(prng, 1000) != 0) {
-        m.index_hint = 0; // a member that is told of lost entries never leads again
+        m.index_hint = 0; // a member that learns of lost entries never leads again
     }
     for (uint32_t i = 0; i < m.count; i++) {
         entries[i] = (struct raft_entry){.term = prng_below(prng, term + 3),
@@ -443,12 +448,12 @@ static struct raft_message draw_message(struct prng *prng, const struct raft *ra
     return m;
 }
 
-TEST(nothing_that_is_heard_ends_a_member)
+TEST(random_messages_never_crash_a_member)
 {
-    static struct alone a;
+    static struct fixture a;
     struct raft_entry entries[4];
     uint8_t data[40];
-    uint32_t leads = 0, paradoxes = 0;
+    uint32_t leads = 0, safety_violations = 0;
     setup(&a);
     begin(&a, 3);
     int64_t now_ns = 0;
@@ -460,8 +465,8 @@ TEST(nothing_that_is_heard_ends_a_member)
         }
         struct raft_message m = draw_message(&a.prng, a.raft, entries, data);
         step(&a, (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &m});
-        if (has_effect(&a, RAFT_SAFETY_VIOLATION)) { // so it ends itself
-            paradoxes++;
+        if (has_effect(&a, RAFT_SAFETY_VIOLATION)) { // a real member would exit, so restart it
+            safety_violations++;
             now_ns = 0;
             begin(&a, 3);
             continue;
@@ -470,7 +475,7 @@ TEST(nothing_that_is_heard_ends_a_member)
         step(&a, (struct raft_input){.now_ns = now_ns});
         leads += raft_is_leader(a.raft);
     }
-    ck_assert(leads > 0 && paradoxes > 0);
+    ck_assert(leads > 0 && safety_violations > 0);
     teardown(&a);
 }
 
@@ -478,7 +483,7 @@ CASE("entries_of_term_0_are_ignored");
 
 TEST(entries_of_term_0_are_ignored)
 {
-    static struct alone a;
+    static struct fixture a;
     const struct raft_entry entries[2] = {{.type = RAFT_COMMAND}, {.type = RAFT_COMMAND}};
     const struct raft_message m = {.type = RAFT_APPEND,
                                    .from = 2,
