@@ -1,7 +1,17 @@
 // SPDX-License-Identifier: MIT
-// The hand-over before the cycle has ended (H2, H1; W2: how long it is pending), and the
-// holder's word to one that comes back (H3). All values are 0 unless said otherwise, so that of two
-// nodes the one is better whose name sorts first.
+// Tests how a turn ends early, because its holder is gone or hands it over: which node takes over
+// and when (H2, W1, W2), and which messages show that a node is still alive (H1). It also tests the
+// `hist` that a turn holder sends when a node returns (H3). The labels are rules of
+// doc/protocol/beacons.md.
+//
+// Each test runs one node, m, and plays all other nodes. script.h explains the transcripts. The
+// ring is m's own copy of the history, and its first node is the head. The schedule orders the
+// nodes for the next beacon, from position 0: first the outsider that is expected to enter the
+// ring, if any, and then the ring from its end. A node counts as a Python node until m has received
+// a `vers` from it.
+//
+// The cycle is 10 s and the gap 1.5 s. Values are 0 unless a test sets them, so the name that sorts
+// first wins a collision. -1 means no value.
 
 #include "harness/test.h"
 #include "script.h"
@@ -24,34 +34,37 @@ static void tear_down(void)
     script_free(s);
 }
 
-// --- Situations to begin with ------------------------------------------------------------------
+// --- Starting situations ------------------------------------------------------------------------
 
-// h took its turn at 2, after k, which is ours as well. m is the last of the ring: it would speak
-// at 10.5, without a hint.
-static void follows_h(double now)
+// m receives h's beacon at 2 s, and runs until `now`. h and k run actord. m is last on the ring, so
+// its regular beacon is due at 10.5 s.
+static void given_head_h_at(double now)
 {
     join(s, "hk", hear_ping, 0, "h k m");
     at(s, now);
     forget(s);
 }
 
-// m spoke at 10.5: pending until 12, tagged until 20.415.
-static void spoke_at_10_5(double now)
+// The same scenario, for a later `now`. m sends its beacon at 10.5 s, is pending until 12 s, and
+// then holds the turn until 20.415 s.
+static void given_own_turn_at(double now)
 {
-    follows_h(now);
+    given_head_h_at(now);
 }
 
-// h is reported gone at 5, and m has spoken then: pending until 6.5, tagged until 14.915.
-static void handed_over(double now)
+// h is reported gone at 5 s, and m takes over at once. m is pending until 6.5 s, and then holds the
+// turn until 14.915 s. Runs until `now`.
+static void given_takeover_at(double now)
 {
-    follows_h(5);
+    given_head_h_at(5);
     gone(s, "h");
     at(s, now);
     forget(s);
 }
 
-// When m speaks first, until then; 0: it does not.
-static double beacon_by(double until)
+// Runs until `until`, and returns the time of m's first beacon in the transcript, or 0 if it has
+// none.
+static double first_beacon_until(double until)
 {
     at(s, until);
     for (const char *line = transcript(s); *line != '\0'; line = strchr(line, '\n') + 1) {
@@ -62,16 +75,17 @@ static double beacon_by(double until)
     return 0;
 }
 
-#define ck_speaks_at(seconds) ck_assert_double_eq_tol(beacon_by((seconds) + 2), seconds, 0.0005)
+#define ck_first_beacon_at(seconds) \
+    ck_assert_double_eq_tol(first_beacon_until((seconds) + 2), seconds, 0.0005)
 
-// --- H2: when each one speaks ------------------------------------------------------------------
+// --- H2: when each node takes over --------------------------------------------------------------
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
-CASE("H2: when each one speaks");
+CASE("H2: when each node takes over");
 
-TEST(h2_place_0_speaks_at_once)
+TEST(h2_first_node_in_the_schedule_takes_over_at_once)
 {
-    follows_h(5);
+    given_head_h_at(5);
     gone(s, "h");
     at(s, 15);
     expect(s, "5.000 > vers follows h\n"
@@ -81,23 +95,24 @@ TEST(h2_place_0_speaks_at_once)
               "14.915 untag end\n");
 }
 
+// h is reported gone at 5 s, and m sends its beacon at `at`.
 static const struct {
-    const char *ours, *ring;
+    const char *actord, *ring;
     double at;
-} places[] = {
-    {"h", "h m", 5},      // place 0
-    {"hk", "h k m", 5},   // from the end of the ring
-    {"hk", "h m k", 6.5}, // and a gap more for each place
+} positions[] = {
+    {"h", "h m", 5},      // m is at position 0
+    {"hk", "h k m", 5},   // the schedule starts at the end of the ring
+    {"hk", "h m k", 6.5}, // each position adds a gap
     {"hkno", "h m k n o", 9.5},
-    {"", "h m k", 6.5}, // the same with Python nodes
-    {"hk", "h k", 5},   // the newcomer that is expected
-    {"hx", "h m", 6.5}, // comes before the ring
+    {"", "h m k", 6.5}, // Python nodes have positions too
+    {"hk", "h k", 5},   // m is the expected outsider
+    {"hx", "h m", 6.5}, // the expected outsider x comes before the ring
 };
 
-// A2: a process that slept reads the good-bye, and then that k has led since.
-TEST(h2_but_not_before_it_has_read_what_waits)
+// m finds two messages in its queue: h has left, and k has already taken over (J4).
+TEST(h2_node_reads_queued_messages_before_it_takes_over)
 {
-    follows_h(5);
+    given_head_h_at(5);
     more_waits(s, true);
     hear_left(s, "h", 5);
     more_waits(s, false);
@@ -105,52 +120,53 @@ TEST(h2_but_not_before_it_has_read_what_waits)
     ck_assert(strstr(transcript(s), "> ping") == NULL);
 }
 
-TEST(h2_each_place_comes_a_gap_after_the_one_before, .loops = COUNT(places))
+TEST(h2_each_position_waits_one_gap_longer, .loops = COUNT(positions))
 {
-    join(s, places[_i].ours, hear_ping, 0, places[_i].ring);
+    join(s, positions[_i].actord, hear_ping, 0, positions[_i].ring);
     at(s, 5);
     gone(s, "h");
-    ck_speaks_at(places[_i].at);
+    ck_first_beacon_at(positions[_i].at);
 }
 
-// By their hashes: a z v d j r u ... m y x n ... b. z is expected, the next four stand behind the
-// ring.
+// Outsiders are ordered by the hashes of their names: a z v d j r u ... m y x n ... b. After the
+// head a, z is expected. The next four outsiders take over after the nodes of the ring.
 static const struct {
-    const char *ours, *ring;
+    const char *actord, *ring;
     double at;
-} behind[] = {
+} outsider_positions[] = {
     {"az", "a", 6.5}, {"azv", "a", 8}, {"azvdj", "a", 11}, {"abz", "a b", 8}, {"abzv", "a b", 9.5},
 };
 
-TEST(h2_behind_the_line_stand_those_who_would_be_expected_next, .loops = COUNT(behind))
+TEST(h2_next_four_outsiders_take_over_after_the_ring, .loops = COUNT(outsider_positions))
 {
-    join(s, behind[_i].ours, hear_ping, 0, behind[_i].ring);
+    join(s, outsider_positions[_i].actord, hear_ping, 0, outsider_positions[_i].ring);
     at(s, 5);
     gone(s, "a");
-    ck_speaks_at(behind[_i].at);
+    ck_first_beacon_at(outsider_positions[_i].at);
 }
 
-// Also when it is there, and has only said that its turn is over.
-TEST(h2_so_they_do_when_the_head_goes_on_living)
+// The head a stays a member, and names a successor that m does not know.
+TEST(h2_next_outsiders_also_take_over_from_a_head_that_is_alive)
 {
     join(s, "abz", hear_ping, 0, "a b");
     at(s, 5);
     hear_heir(s, "a", "q");
-    ck_speaks_at(8);
+    ck_first_beacon_at(8);
 }
 
-// Five places are before theirs.
-TEST(h2_anybody_else_comes_after_those_spread_over_a_gap)
+// z, v, d, j and r have the first five positions, and m has none.
+TEST(h2_remaining_nodes_take_over_in_the_gap_after_the_last_position)
 {
     join(s, "azvdjr", hear_ping, 0, "a");
     at(s, 5);
     gone(s, "a");
-    double at_s = beacon_by(16);
+    double at_s = first_beacon_until(16);
     ck_assert_double_ge(at_s, 12.5);
     ck_assert_double_le(at_s, 14);
 }
 
-static double beacon_of(const char *name)
+// Repeats the previous scenario with a new engine named `name`, and returns the time of its beacon.
+static double takeover_time_of(const char *name)
 {
     tear_down();
     set_up();
@@ -158,63 +174,64 @@ static double beacon_of(const char *name)
     join(s, "azvdjr", hear_ping, 0, "a");
     at(s, 5);
     gone(s, "a");
-    return beacon_by(16);
+    return first_beacon_until(16);
 }
 
-TEST(h2_each_at_a_time_of_its_own)
+TEST(h2_remaining_nodes_take_over_at_different_times)
 {
-    double difference = beacon_of("m") - beacon_of("y");
+    double difference = takeover_time_of("m") - takeover_time_of("y");
     ck_assert_double_ge(difference * difference, 0.01 * 0.01);
 }
 
-static void be_disabled(void)
+static void become_disabled(void)
 {
     enable(s, false);
 }
 
-static void be_without_a_value(void)
+static void remove_value(void)
 {
     set_value(s, -1);
 }
 
-static void be_on_the_line(void)
+static void stay_ready(void)
 {
 }
 
 static const struct {
-    void (*become)(void);
+    void (*action)(void);
     double at;
-} readiness[] = {{be_on_the_line, 5}, {be_disabled, 0}, {be_without_a_value, 0}};
+} readiness[] = {{stay_ready, 5}, {become_disabled, 0}, {remove_value, 0}};
 
-TEST(h2_only_who_may_lead_speaks, .loops = COUNT(readiness))
+TEST(h2_only_a_ready_node_takes_over, .loops = COUNT(readiness))
 {
-    follows_h(3);
-    readiness[_i].become();
+    given_head_h_at(3);
+    readiness[_i].action();
     at(s, 5);
     gone(s, "h");
-    ck_assert_double_eq_tol(beacon_by(20), readiness[_i].at, 0.0005);
+    ck_assert_double_eq_tol(first_beacon_until(20), readiness[_i].at, 0.0005);
 }
 
+// n and k are ahead of m in the schedule, unless they are not ready or are gone.
 static const struct {
     const char *unready, *gone;
     double at;
-} absent[] = {{"", "", 8}, {"k", "", 6.5}, {"", "k", 6.5}, {"k", "n", 5}};
+} ineligible[] = {{"", "", 8}, {"k", "", 6.5}, {"", "k", 6.5}, {"k", "n", 5}};
 
-TEST(h2_who_cannot_lead_or_is_gone_has_no_place, .loops = COUNT(absent))
+TEST(h2_schedule_skips_nodes_that_are_unready_or_gone, .loops = COUNT(ineligible))
 {
     join(s, "hkn", hear_ping, 0, "h m k n");
-    if (*absent[_i].unready != '\0') {
-        hear_unready(s, absent[_i].unready);
+    if (*ineligible[_i].unready != '\0') {
+        hear_unready(s, ineligible[_i].unready);
     }
     at(s, 5);
-    if (*absent[_i].gone != '\0') {
-        gone(s, absent[_i].gone);
+    if (*ineligible[_i].gone != '\0') {
+        gone(s, ineligible[_i].gone);
     }
     gone(s, "h");
-    ck_speaks_at(absent[_i].at);
+    ck_first_beacon_at(ineligible[_i].at);
 }
 
-// h's turn is heard at 4, or a hist of it.
+// m learns of h's turn at 4 s, from its beacon or from a `hist`.
 static const struct {
     hear_turn *hear;
     double gone, at;
@@ -223,7 +240,7 @@ static const struct {
     {hear_hist, 4, 5.5}, {hear_hist, 5.6, 5.6},
 };
 
-TEST(h2_nobody_speaks_within_one_gap_of_the_heads_beacon_or_hist, .loops = COUNT(first_gap))
+TEST(h2_no_takeover_within_a_gap_of_the_heads_beacon_or_hist, .loops = COUNT(first_gap))
 {
     at(s, 1);
     link_up(s);
@@ -234,134 +251,135 @@ TEST(h2_nobody_speaks_within_one_gap_of_the_heads_beacon_or_hist, .loops = COUNT
     forget(s);
     at(s, first_gap[_i].gone);
     gone(s, "h");
-    ck_speaks_at(first_gap[_i].at);
+    ck_first_beacon_at(first_gap[_i].at);
 }
 
-// h took its turn at 2. The link is up since 1, so m listens until 4.75.
+// m connected at 1 s, so it may not send a beacon before 4.75 s (W1).
 static const struct {
     double gone, at;
 } while_listening[] = {{2, 4.75}, {4.749, 4.75}, {4.75, 4.75}, {4.8, 4.8}};
 
-TEST(h2_nor_before_it_has_listened, .loops = COUNT(while_listening))
+TEST(h2_no_takeover_within_two_and_a_half_gaps_of_connecting, .loops = COUNT(while_listening))
 {
-    follows_h(while_listening[_i].gone);
+    given_head_h_at(while_listening[_i].gone);
     gone(s, "h");
-    ck_speaks_at(while_listening[_i].at);
+    ck_first_beacon_at(while_listening[_i].at);
 }
 
-CASE("W1: while beacons may cross");
+CASE("W1: waiting until beacons cannot collide");
 
-// k has spoken before h, which took over from it at 7.5. m is the last of the ring in each case.
+// k sends a beacon, and h takes over from k at 7.5 s. h is then reported gone, and m is first in
+// the schedule.
 static const struct {
-    double k_spoke;
+    double k_sent_at;
     int value;
     double at;
-} others[] = {
-    {5.624, 0, 9},     // a gap after h, which m names
+} earlier_beacons[] = {
+    {5.624, 0, 9},     // one gap after h, which m names as predecessor
     {5.626, 0, 9.001}, // 2.25 gap after k
     {6, 0, 9.375},
-    {6, -1, 9}, // it led nothing
+    {6, -1, 9}, // a beacon without a value causes no wait
 };
 
-TEST(w1_nobody_speaks_while_its_beacon_might_cross_that_of_another_than_the_head,
-     .loops = COUNT(others))
+TEST(w1_takeover_waits_until_it_cannot_collide_with_an_earlier_beacon,
+     .loops = COUNT(earlier_beacons))
 {
     join(s, "hk", hear_ping, 0, "h m k");
-    at(s, others[_i].k_spoke);
-    hear_ping(s, others[_i].value, "k h m");
+    at(s, earlier_beacons[_i].k_sent_at);
+    hear_ping(s, earlier_beacons[_i].value, "k h m");
     at(s, 7.5);
     hear_follows(s, "h", "k");
     hear_ping(s, 0, "h k m");
     forget(s);
     gone(s, "h");
-    ck_speaks_at(others[_i].at);
+    ck_first_beacon_at(earlier_beacons[_i].at);
 }
 
-CASE("H2: when each one speaks");
+CASE("H2: when each node takes over");
 
 static const struct {
     const char *ring;
     double gone, at;
-} last_gaps[] = {
+} late_in_turn[] = {
     {"h k m", 9, 9},
-    {"h k m", 10.499, 10.499}, // cycle - gap after h's beacon: its own time
+    {"h k m", 10.499, 10.499}, // just before m's regular beacon
     {"h m k", 9, 10.5},
-    {"h m k", 12, 13.5}, // not 1.5 gap after the cycle
+    {"h m k", 12, 13.5}, // m's regular beacon would be at 14.25 s
 };
 
-TEST(h2_it_does_so_until_the_end_of_the_turn, .loops = COUNT(last_gaps))
+TEST(h2_takeover_also_happens_late_in_the_turn, .loops = COUNT(late_in_turn))
 {
-    join(s, "hk", hear_ping, 0, last_gaps[_i].ring);
-    at(s, last_gaps[_i].gone);
+    join(s, "hk", hear_ping, 0, late_in_turn[_i].ring);
+    at(s, late_in_turn[_i].gone);
     gone(s, "h");
-    ck_speaks_at(last_gaps[_i].at);
+    ck_first_beacon_at(late_in_turn[_i].at);
 }
 
-// A Python head might take the beacon for the next turn from 7.4575 + gap on, and does not read
-// that m follows it. A Python node is followed at the end of the cycle.
+// h is a Python node, which ignores `follows`. Late in its turn, it could mistake m's beacon for
+// the regular next turn, and keep its hold. m therefore takes over only until 7.3725 s, and only if
+// it has received h's own beacon. Otherwise it sends at the end of the cycle.
 static const struct {
     hear_turn *hear;
     double gone, at;
-} deaf_to_follows[] = {
+} python_heads[] = {
     {hear_ping, 7.372, 7.372},
     {hear_ping, 7.373, 12},
     {hear_hist, 5, 12},
 };
 
-TEST(h2_a_head_that_does_not_read_it_is_followed_late_in_its_turn_only_in_time,
-     .loops = COUNT(deaf_to_follows))
+TEST(h2_takeover_from_a_python_head_happens_only_early_in_its_turn, .loops = COUNT(python_heads))
 {
-    join(s, "k", deaf_to_follows[_i].hear, 0, "h k m");
-    at(s, deaf_to_follows[_i].gone);
+    join(s, "k", python_heads[_i].hear, 0, "h k m");
+    at(s, python_heads[_i].gone);
     gone(s, "h");
-    ck_speaks_at(deaf_to_follows[_i].at);
+    ck_first_beacon_at(python_heads[_i].at);
 }
 
-// --- W2 ------------------------------------------------------------------------------------------
+// --- W2: `follows` and the pending gap ----------------------------------------------------------
 
-CASE("W2: how long it is pending");
+CASE("W2: follows and the pending gap");
 
-// How h's turn is known makes no difference.
+// It makes no difference whether m knows of h's turn from a beacon or from a `hist`.
 static const struct {
     hear_turn *hear;
     double gone;
-} pending[] = {{hear_ping, 5}, {hear_ping, 9}, {hear_hist, 5}, {hear_hist, 9}};
+} takeovers[] = {{hear_ping, 5}, {hear_ping, 9}, {hear_hist, 5}, {hear_hist, 9}};
 
-TEST(w2_who_follows_the_head_before_its_time_says_so_and_is_pending_for_a_gap,
-     .loops = COUNT(pending))
+TEST(w2_node_that_takes_over_sends_follows_and_is_pending_for_a_gap, .loops = COUNT(takeovers))
 {
-    join(s, "hk", pending[_i].hear, 0, "h k m");
-    at(s, pending[_i].gone);
+    join(s, "hk", takeovers[_i].hear, 0, "h k m");
+    at(s, takeovers[_i].gone);
     forget(s);
     gone(s, "h");
     expect_line(s, "> vers follows h");
-    at(s, pending[_i].gone + 1.499);
+    at(s, takeovers[_i].gone + 1.499);
     ck_assert(!is_tagged(s));
-    at(s, pending[_i].gone + 1.5);
+    at(s, takeovers[_i].gone + 1.5);
     ck_assert(is_tagged(s));
 }
 
-TEST(w2_a_holder_that_is_followed_ends_its_tag)
+TEST(w2_holder_ends_its_hold_when_follows_names_it)
 {
-    spoke_at_10_5(13);
+    given_own_turn_at(13);
     hear_follows(s, "k", "h");
     expect(s, "");
     hear_follows(s, "k", "m");
     expect(s, "13.000 untag handover\n");
 }
 
-TEST(w2_one_that_is_pending_goes_by_the_beacon_that_follows_it)
+// For a pending node, the beacon after the `follows` decides (Y1). None arrives here.
+TEST(w2_follows_alone_does_not_end_a_pending_turn)
 {
-    spoke_at_10_5(11);
+    given_own_turn_at(11);
     hear_follows(s, "k", "m");
     at(s, 12);
     ck_assert(is_tagged(s));
 }
 
-// The cycle has ended: nothing is handed over.
-TEST(w2_a_turn_in_its_own_time_is_pending_for_a_gap)
+// h's turn has run its course, so m takes nothing over.
+TEST(w2_regular_beacon_needs_no_follows_and_is_pending_for_a_gap)
 {
-    follows_h(5);
+    given_head_h_at(5);
     at(s, 10.5);
     expect(s, "10.500 > ping m h k\n");
     at(s, 11.999);
@@ -370,114 +388,115 @@ TEST(w2_a_turn_in_its_own_time_is_pending_for_a_gap)
     ck_assert(is_tagged(s));
 }
 
-CASE("H2: when each one speaks");
+CASE("H2: when each node takes over");
 
-static void it_starts_anew(void)
+static void h_restarts(void)
 {
     hear_init(s, "h");
 }
 
-static void it_cannot_lead(void)
+static void h_becomes_unready(void)
 {
     hear_unready(s, "h");
 }
 
-static void it_says_good_bye(void)
+static void h_leaves(void)
 {
     hear_left(s, "h", 5);
 }
 
-static void it_gives_its_turn_away(void)
+static void h_hands_over(void)
 {
     hear_heir(s, "h", "m");
 }
 
-static void it_says_who_it_is(void)
+static void h_introduces_itself(void)
 {
     hear_vers(s, "h", 5);
 }
 
-static void it_asks(void)
+static void h_sends_query(void)
 {
     hear_question(s, "h");
 }
 
-static void another_starts_anew(void)
+static void k_restarts(void)
 {
     hear_init(s, "k");
 }
 
-static void another_cannot_lead(void)
+static void k_becomes_unready(void)
 {
     hear_unready(s, "k");
 }
 
-static void another_says_good_bye(void)
+static void k_leaves(void)
 {
     hear_left(s, "k", 5);
 }
 
-static void another_gives(void)
+static void k_hands_over(void)
 {
     hear_heir(s, "k", "m");
 }
 
-static void another_is_gone(void)
+static void k_is_reported_gone(void)
 {
     gone(s, "k");
 }
 
+// One input arrives at 5 s. m sends at 5 s if that ends h's turn, and otherwise at 10.5 s.
 static const struct {
-    void (*say)(void);
+    void (*deliver)(void);
     double at;
-} words[] = {
-    {it_starts_anew, 10.5},      {it_cannot_lead, 5},         {it_says_good_bye, 5},
-    {it_gives_its_turn_away, 5}, {it_says_who_it_is, 10.5},   {it_asks, 10.5},
-    {another_starts_anew, 10.5}, {another_cannot_lead, 10.5}, {another_says_good_bye, 10.5},
-    {another_gives, 10.5},       {another_is_gone, 10.5},
+} inputs[] = {
+    {h_restarts, 10.5},   {h_becomes_unready, 5},      {h_leaves, 5},
+    {h_hands_over, 5},    {h_introduces_itself, 10.5}, {h_sends_query, 10.5},
+    {k_restarts, 10.5},   {k_becomes_unready, 10.5},   {k_leaves, 10.5},
+    {k_hands_over, 10.5}, {k_is_reported_gone, 10.5},
 };
 
-TEST(h2_the_head_may_say_itself_that_its_turn_is_over, .loops = COUNT(words))
+TEST(h2_turn_ends_early_when_the_head_is_unready_leaves_or_hands_over, .loops = COUNT(inputs))
 {
-    follows_h(5);
-    words[_i].say();
-    ck_speaks_at(words[_i].at);
+    given_head_h_at(5);
+    inputs[_i].deliver();
+    ck_first_beacon_at(inputs[_i].at);
 }
 
-TEST(h2_who_could_not_lead_has_no_turn_to_end)
+TEST(h2_head_without_a_value_causes_no_takeover_by_reporting_unready)
 {
     join(s, "hk", hear_ping, -1, "h k m");
     at(s, 4);
     hear_unready(s, "h");
-    ck_speaks_at(10.5);
+    ck_first_beacon_at(10.5);
 }
 
-TEST(h2_a_turn_that_was_given_up_stays_so)
+TEST(h2_takeover_goes_ahead_although_the_head_is_ready_again)
 {
     join(s, "hk", hear_ping, 0, "h m k"); // m is at place 1
     at(s, 4);
     hear_unready(s, "h");
     at(s, 5);
-    hear_vers(s, "h", 5); // enabled again
+    hear_vers(s, "h", 5); // h is ready again
     here(s, "h", 5);
-    ck_speaks_at(5.5);
+    ck_first_beacon_at(5.5);
 }
 
-TEST(h2_my_own_turn_is_handed_over_by_others)
+TEST(h2_holder_ignores_a_report_that_it_is_gone_itself)
 {
-    spoke_at_10_5(13);
+    given_own_turn_at(13);
     gone(s, "m");
     at(s, 14);
     expect(s, "");
     ck_assert(is_tagged(s));
 }
 
-TEST(h2_who_hands_over_is_handed_over_from)
+TEST(h2_node_can_take_over_again_from_the_node_that_replaced_it)
 {
-    handed_over(7);
+    given_takeover_at(7);
     hear_follows(s, "k", "m");
-    hear_ping(s, 0, "k m h"); // it was told that m is gone: a lie
-    gone(s, "k");             // the truth
+    hear_ping(s, 0, "k m h"); // k has had a false report that m is gone
+    gone(s, "k");
     at(s, 9);
     expect(s, "7.000 untag handover\n"
               "7.000   F1: k\n"
@@ -487,16 +506,16 @@ TEST(h2_who_hands_over_is_handed_over_from)
               "8.500 > ping m k\n");
 }
 
-// --- H2: while the link is down, or has come back ----------------------------------------------
+// --- H2: after connecting -----------------------------------------------------------------------
 
-CASE("H2: while the link is down, or has come back");
+CASE("H2: after connecting");
 
-// The ring of a node that listens may be long over. Words about its old head are no news of the
-// group that it will hear of.
-TEST(h2_who_listens_hands_nothing_over)
+// After a reconnection, m's old ring may be long out of date. Reports about its old head therefore
+// start no takeover.
+TEST(h2_listening_node_does_not_take_over_from_its_old_head)
 {
-    follows_h(3);
-    hear_ping(s, 0, "x h n"); // it has crossed h's beacon: h stands, and x is remembered
+    given_head_h_at(3);
+    hear_ping(s, 0, "x h n"); // x loses a collision with h
     link_down(s);
     at(s, 5);
     link_up(s);
@@ -510,7 +529,7 @@ TEST(h2_who_listens_hands_nothing_over)
     expect(s, "8.000   J1: k\n");
 }
 
-TEST(h2_whoever_it_hears_of_may_be_gone_already)
+TEST(h2_newcomer_takes_over_from_a_head_that_was_already_gone)
 {
     at(s, 1);
     link_up(s);
@@ -518,21 +537,23 @@ TEST(h2_whoever_it_hears_of_may_be_gone_already)
     gone(s, "h");
     at(s, 3);
     hear_hist(s, 0, "h m k");
-    ck_speaks_at(6); // a gap after the hist, and k has a place before m's
+    ck_first_beacon_at(6); // one gap after the `hist`, and one more because k is ahead of m
 }
 
-// --- H1: what was in flight --------------------------------------------------------------------
+// --- H1: messages from a node that was reported gone --------------------------------------------
 
-CASE("H1: what was in flight");
+CASE("H1: messages from a node that was reported gone");
 
+// k is reported gone, and its beacon arrives at 11.499 s. If that is within a gap of the report, k
+// may have sent the beacon before it died.
 static const struct {
     double gone, at;
 } in_flight[] = {
-    {10, 11.499 + 3},        // a gap after k's beacon, and n has a place before m's
-    {9.999, 11.499 + 12.25}, // k lives: 1.5 gap after the cycle
+    {10, 11.499 + 3},        // one gap after k's beacon, and one more because n is ahead of m
+    {9.999, 11.499 + 12.25}, // k is alive, so m sends after cycle + 1.5 gap
 };
 
-TEST(h1_a_beacon_within_a_gap_was_in_flight_and_is_handed_over_from, .loops = COUNT(in_flight))
+TEST(h1_beacon_within_a_gap_of_the_report_starts_a_turn_that_ends_early, .loops = COUNT(in_flight))
 {
     join(s, "hkn", hear_ping, 0, "h m n k");
     at(s, in_flight[_i].gone);
@@ -540,10 +561,10 @@ TEST(h1_a_beacon_within_a_gap_was_in_flight_and_is_handed_over_from, .loops = CO
     at(s, 11.499);
     hear_ping(s, 0, "k h m n");
     expect_line(s, "  F1: k");
-    ck_speaks_at(in_flight[_i].at);
+    ck_first_beacon_at(in_flight[_i].at);
 }
 
-TEST(h1_so_was_a_turn_that_the_head_took_after_its_own)
+TEST(h1_beacon_of_the_head_within_a_gap_of_the_report_only_delays_the_takeover)
 {
     join(s, "hkn", hear_ping, 0, "h m k n");
     at(s, 4);
@@ -551,7 +572,8 @@ TEST(h1_so_was_a_turn_that_the_head_took_after_its_own)
     at(s, 5.4);
     hear_ping(s, 1, "h m k");
     expect_line(s, "  F4: h");
-    ck_speaks_at(5.4 + 4.5); // a gap after it; n, which has left the ring, and k are before m
+    // m waits one gap after that beacon, and two more for k and n, which are ahead of it.
+    ck_first_beacon_at(5.4 + 4.5);
 }
 
 static void h_takes_another_turn(void)
@@ -559,72 +581,75 @@ static void h_takes_another_turn(void)
     hear_ping(s, 1, "h m k");
 }
 
-static void h_says_who_it_is(void)
+static void h_sends_vers(void)
 {
     hear_vers(s, "h", 5);
 }
 
-static void h_is_another_process(void)
+static void new_process_of_h_sends_vers(void)
 {
     hear_vers(s, "h", 6);
 }
 
-static void h_is_hinted_to_be_there(void)
+static void h_is_reported_present(void)
 {
     here(s, "h", 5);
 }
 
-static void h_is_spoken_for(void)
+static void hist_names_h(void)
 {
     hear_hist(s, 0, "h m k");
 }
 
-// h is gone since 4, and m would speak at 5.5, or 1.5 gap after the cycle; at 8.5, when h begins
-// anew at 7: a gap after k.
+// h is reported gone at 4 s, and another input arrives within a gap. m takes over at 5.5 s, unless
+// that input shows that h is alive. Its regular beacon is at 14.25 s.
 static const struct {
     double at;
-    void (*say)(void);
-    double beacon;
-} signs_of_life[] = {
-    {5.499, h_says_who_it_is, 5.5}, // it was in flight as well
-    {5.499, h_is_spoken_for, 5.5},  // by whoever has heard it earlier
-    {5.499, h_is_another_process, 14.25}, {5.499, h_is_hinted_to_be_there, 14.25},
-    {4, h_is_hinted_to_be_there, 14.25},
+    void (*deliver)(void);
+    double beacon_at;
+} inputs_within_a_gap[] = {
+    {5.499, h_sends_vers, 5.5}, // h may have sent this before it died
+    {5.499, hist_names_h, 5.5}, // a `hist` comes from another node
+    {5.499, new_process_of_h_sends_vers, 14.25},
+    {5.499, h_is_reported_present, 14.25},
+    {4, h_is_reported_present, 14.25},
 };
 
-TEST(h1_what_shows_that_the_head_lives, .loops = COUNT(signs_of_life))
+TEST(h1_new_process_or_presence_report_cancels_the_takeover, .loops = COUNT(inputs_within_a_gap))
 {
     join(s, "hk", hear_ping, 0, "h m k");
     at(s, 4);
     gone_process(s, "h", 5);
-    at(s, signs_of_life[_i].at);
-    signs_of_life[_i].say();
-    ck_speaks_at(signs_of_life[_i].beacon);
+    at(s, inputs_within_a_gap[_i].at);
+    inputs_within_a_gap[_i].deliver();
+    ck_first_beacon_at(inputs_within_a_gap[_i].beacon_at);
 }
 
-// m is at place 2, and would speak at 7.
+// h is reported gone at 4 s. m is at position 2, and takes over at 7 s unless h proves to be alive.
+// A `hist` about h does not show that, because it comes from another node.
 static const struct {
     double at;
-    void (*say)(void);
-    double beacon;
-} later_signs[] = {
-    {5.499, h_says_who_it_is, 7},
-    {5.5, h_says_who_it_is, 15},
+    void (*deliver)(void);
+    double beacon_at;
+} later_inputs[] = {
+    {5.499, h_sends_vers, 7},
+    {5.5, h_sends_vers, 15},
     {5.5, h_takes_another_turn, 5.5 + 13},
-    {6, h_is_spoken_for, 7},
+    {6, hist_names_h, 7},
 };
 
-TEST(h1_a_gap_after_the_hint_all_that_is_heard_of_the_head_does, .loops = COUNT(later_signs))
+TEST(h1_message_from_the_head_a_gap_after_the_report_cancels_the_takeover,
+     .loops = COUNT(later_inputs))
 {
     join(s, "hkn", hear_ping, 0, "h m k n");
     at(s, 4);
     gone(s, "h");
-    at(s, later_signs[_i].at);
-    later_signs[_i].say();
-    ck_speaks_at(later_signs[_i].beacon);
+    at(s, later_inputs[_i].at);
+    later_inputs[_i].deliver();
+    ck_first_beacon_at(later_inputs[_i].beacon_at);
 }
 
-TEST(h1_a_head_that_starts_anew_lives)
+TEST(h1_init_shows_at_once_that_the_head_is_alive)
 {
     join(s, "hk", hear_ping, 0, "h m k");
     script_show_members(s);
@@ -640,8 +665,9 @@ TEST(h1_a_head_that_starts_anew_lives)
               "5.250 > hist h m k\n");
 }
 
-// m has handed over from h, and so has x, which is better, and was reported gone as well.
-TEST(h1_a_hist_that_is_taken_shows_that_its_head_lives)
+// m takes over from h. A `hist` then shows that x has done so too, with a higher value, although x
+// was reported gone.
+TEST(h1_adopted_hist_shows_that_its_head_is_alive)
 {
     join(s, "hkx", hear_ping, 0, "h k m");
     script_show_members(s);
@@ -656,94 +682,97 @@ TEST(h1_a_hist_that_is_taken_shows_that_its_head_lives)
               "6.000 join x returned\n"
               "7.500 ping x\n"
               "7.500 slot x: x h k m\n"
-              "14.500 > ping m x h k\n"); // in its time
+              "14.500 > ping m x h k\n"); // the regular next turn
 }
 
-// --- H2: the modes -----------------------------------------------------------------------------
+// --- H2: the setting `takeover` -----------------------------------------------------------------
 
-CASE("H2: the modes");
+CASE("H2: the takeover setting");
 
-static void it_is_reported_gone(void)
+static void h_is_reported_gone(void)
 {
     gone(s, "h");
 }
 
-static void it_is_reported_gone_and_says_so(void)
+static void h_is_reported_gone_and_leaves(void)
 {
     gone(s, "h");
     hear_left(s, "h", 5);
 }
 
+// h's turn may end at 5 s. m sends at once, after one keepalive, or in its regular slot at 10.5 s.
 static const struct {
     enum takeover takeover;
-    void (*say)(void);
+    void (*deliver)(void);
     double at;
 } modes[] = {
-    {TAKEOVER_AT_ONCE, it_is_reported_gone, 5},
-    {TAKEOVER_AT_ONCE, it_says_good_bye, 5},
-    {TAKEOVER_AFTER_LEASE, it_is_reported_gone, 8}, // the keepalive is 3
-    {TAKEOVER_AFTER_LEASE, it_is_reported_gone_and_says_so, 5},
-    {TAKEOVER_AFTER_LEASE, it_starts_anew, 10.5},
-    {TAKEOVER_AFTER_LEASE, it_cannot_lead, 5},
-    {TAKEOVER_AFTER_LEASE, it_says_good_bye, 5},
-    {TAKEOVER_AFTER_LEASE, it_gives_its_turn_away, 5},
-    {TAKEOVER_SLOT, it_is_reported_gone, 10.5},
-    {TAKEOVER_SLOT, it_starts_anew, 10.5},
-    {TAKEOVER_SLOT, it_cannot_lead, 10.5},
-    {TAKEOVER_SLOT, it_says_good_bye, 10.5},
-    {TAKEOVER_SLOT, it_gives_its_turn_away, 10.5},
+    {TAKEOVER_AT_ONCE, h_is_reported_gone, 5},
+    {TAKEOVER_AT_ONCE, h_leaves, 5},
+    {TAKEOVER_AFTER_LEASE, h_is_reported_gone, 8}, // the keepalive is 3 s
+    {TAKEOVER_AFTER_LEASE, h_is_reported_gone_and_leaves, 5},
+    {TAKEOVER_AFTER_LEASE, h_restarts, 10.5},
+    {TAKEOVER_AFTER_LEASE, h_becomes_unready, 5},
+    {TAKEOVER_AFTER_LEASE, h_leaves, 5},
+    {TAKEOVER_AFTER_LEASE, h_hands_over, 5},
+    {TAKEOVER_SLOT, h_is_reported_gone, 10.5},
+    {TAKEOVER_SLOT, h_restarts, 10.5},
+    {TAKEOVER_SLOT, h_becomes_unready, 10.5},
+    {TAKEOVER_SLOT, h_leaves, 10.5},
+    {TAKEOVER_SLOT, h_hands_over, 10.5},
 };
 
-TEST(h2_when_the_line_may_follow_a_head_that_is_gone, .loops = COUNT(modes))
+TEST(h2_takeover_setting_decides_when_the_head_is_replaced, .loops = COUNT(modes))
 {
     script_config(s)->takeover = modes[_i].takeover;
     script_config(s)->lease_ns = 3 * NS_PER_S;
-    follows_h(5);
-    modes[_i].say();
+    given_head_h_at(5);
+    modes[_i].deliver();
     if (modes[_i].at > 8) {
         at(s, 8);
-        proof(s, 8); // J6: of what it has answered
+        proof(s, 8); // an unacknowledged response would delay the beacon (J6)
     }
-    ck_speaks_at(modes[_i].at);
+    ck_first_beacon_at(modes[_i].at);
 }
 
-TEST(h2_a_lease_that_ends_with_the_slot_is_not_waited_for)
+TEST(h2_waiting_for_the_keepalive_does_not_delay_the_regular_beacon)
 {
     script_config(s)->takeover = TAKEOVER_AFTER_LEASE;
     script_config(s)->lease_ns = 6 * NS_PER_S;
-    follows_h(5);
-    gone(s, "h"); // 11
-    ck_speaks_at(10.5);
+    given_head_h_at(5);
+    gone(s, "h"); // the keepalive would end at 11 s
+    ck_first_beacon_at(10.5);
 }
 
-// --- H3: one that comes back -------------------------------------------------------------------
+// --- H3: a node returns -------------------------------------------------------------------------
 
-CASE("H3: one that comes back");
+CASE("H3: a node returns");
 
+// k is reported gone at `gone`, and present at `here`. m is pending from 10.5 s, and holds the turn
+// from 12 s to 20.415 s.
 static const struct {
-    double gone, here, back; // m is pending from 10.5, tagged from 12 to 20.415
-    const char *said;
+    double gone, here, back;
+    const char *sent;
 } returns[] = {
-    {12.5, 15.5, 0, ""}, // 2 gap later
+    {12.5, 15.5, 0, ""}, // k was gone for only 2 gap
     {12.5, 15.501, 0, "15.501 > hist m h k\n"},
     {8, 11.1, 0, "11.100 > hist m h k\n"},
-    {18, 21.1, 0, ""}, // m holds no longer
+    {18, 21.1, 0, ""}, // m's turn has ended
 };
 
-TEST(h3_the_holder_tells_one_that_was_gone_of_its_ring, .loops = COUNT(returns))
+TEST(h3_holder_sends_a_hist_when_a_node_returns, .loops = COUNT(returns))
 {
-    spoke_at_10_5(returns[_i].gone);
-    gone(s, "x"); // unknown
+    given_own_turn_at(returns[_i].gone);
+    gone(s, "x"); // m does not know x
     gone(s, "k");
     at(s, returns[_i].here);
     forget(s);
     here(s, "k", 9);
-    expect(s, returns[_i].said);
+    expect(s, returns[_i].sent);
 }
 
-TEST(h3_once_in_two_gaps)
+TEST(h3_two_returns_at_once_cause_one_hist)
 {
-    spoke_at_10_5(12.5);
+    given_own_turn_at(12.5);
     gone(s, "h");
     gone(s, "k");
     at(s, 15.6);
@@ -752,20 +781,20 @@ TEST(h3_once_in_two_gaps)
     expect(s, "15.600 > hist m h k\n");
 }
 
-TEST(h3_not_one_that_was_never_there)
+TEST(h3_arrival_of_an_unknown_node_causes_no_hist)
 {
-    spoke_at_10_5(16);
+    given_own_turn_at(16);
     here(s, "x", 9);
     expect(s, "");
 }
 
-// --- H2: to another by name --------------------------------------------------------------------
+// --- H2: hand-over to a named successor ---------------------------------------------------------
 
-CASE("H2: to another by name");
+CASE("H2: hand-over to a named successor");
 
-TEST(h2_the_holder_ends_its_tag_and_names_its_heir)
+TEST(h2_holder_ends_its_hold_and_names_its_successor)
 {
-    spoke_at_10_5(13);
+    given_own_turn_at(13);
     ck_assert(may_give(s, "h"));
     give(s, "h");
     expect(s, "13.000 untag handover\n"
@@ -780,11 +809,11 @@ TEST(h2_the_holder_ends_its_tag_and_names_its_heir)
               "14.600 slot h: h m\n");
 }
 
-TEST(h2_who_renews_gives_away_that_turn_as_well)
+TEST(h2_hand_over_also_cancels_a_pending_renewal)
 {
     at(s, 1);
     link_up(s);
-    at(s, 13.5); // spoke again at 13.08
+    at(s, 13.5); // m is alone, and has sent its second beacon at 13.08 s
     hear_vers(s, "x", 5);
     forget(s);
     give(s, "x");
@@ -793,34 +822,34 @@ TEST(h2_who_renews_gives_away_that_turn_as_well)
               "13.500 > vers heir x\n");
 }
 
-static void be_pending(void)
+static void run_until_pending(void)
 {
     at(s, 11);
 }
 
-static void have_ended(void)
+static void run_until_turn_ends(void)
 {
     at(s, 20.415);
 }
 
-static void be_tagged(void)
+static void run_until_holding(void)
 {
     at(s, 13);
 }
 
-static void know_it_unready(void)
+static void hold_with_h_unready(void)
 {
     at(s, 13);
     hear_unready(s, "h");
 }
 
-static void know_it_gone(void)
+static void hold_with_h_gone(void)
 {
     at(s, 13);
     gone(s, "h");
 }
 
-static void have_heard_of_its_readiness(void)
+static void hold_with_h_ready_again(void)
 {
     at(s, 13);
     hear_unready(s, "h");
@@ -828,71 +857,69 @@ static void have_heard_of_its_readiness(void)
 }
 
 static const struct {
-    void (*become)(void);
+    void (*action)(void);
     const char *successor;
-    bool may;
-} heirs[] = {
-    {be_tagged, "h", true},
-    {be_tagged, "x", true}, // an outsider
-    {be_pending, "h", false},
-    {have_ended, "h", false},
-    {know_it_unready, "h", false},
-    {know_it_gone, "h", false},
-    {be_tagged, "m", false}, // itself
-    {be_tagged, "q", false}, // unknown
-    {be_tagged, "n", false}, // heard of, but never heard
-    {have_heard_of_its_readiness, "h", true},
+    bool is_allowed;
+} requests[] = {
+    {run_until_holding, "h", true},       {run_until_holding, "x", true}, // an outsider
+    {run_until_pending, "h", false},      {run_until_turn_ends, "h", false},
+    {hold_with_h_unready, "h", false},    {hold_with_h_gone, "h", false},
+    {run_until_holding, "m", false}, // m itself
+    {run_until_holding, "q", false}, // an unknown node
+    {run_until_holding, "n", false}, // m knows n only from a history
+    {hold_with_h_ready_again, "h", true},
 };
 
-TEST(h2_only_a_holder_gives_and_only_to_one_that_may_lead, .loops = COUNT(heirs))
+TEST(h2_only_a_holder_hands_over_and_only_to_an_eligible_node, .loops = COUNT(requests))
 {
     join(s, "hk", hear_ping, 0, "h k n m");
-    hear_vers(s, "x", 5); // first heard in this slot: not expected
-    heirs[_i].become();
+    hear_vers(s, "x", 5); // x is new in this slot, so it is not expected yet (E1)
+    requests[_i].action();
     forget(s);
-    ck_assert(may_give(s, heirs[_i].successor) == heirs[_i].may);
-    give(s, heirs[_i].successor);
-    ck_assert(has_line(transcript(s), "untag handover") == heirs[_i].may);
+    ck_assert(may_give(s, requests[_i].successor) == requests[_i].is_allowed);
+    give(s, requests[_i].successor);
+    ck_assert(has_line(transcript(s), "untag handover") == requests[_i].is_allowed);
 }
 
+// h names a successor at 5 s. Without one, the schedule would be k, m.
 static const struct {
     const char *unready, *gone, *successor;
     double at;
-} bequests[] = {
-    {"", "", "m", 5},    // wherever it stands in the line
-    {"", "", "k", 6.5},  // it stands before m anyhow
-    {"", "", "x", 8},    // all others one further back
-    {"", "", "q", 6.5},  // nobody knows it
-    {"k", "", "k", 5},   // it cannot lead: k has no place at all
-    {"", "x", "x", 6.5}, // it is gone
+} named_successors[] = {
+    {"", "", "m", 5},    // m moves to position 0
+    {"", "", "k", 6.5},  // k was ahead of m anyway
+    {"", "", "x", 8},    // x moves ahead of k and m
+    {"", "", "q", 6.5},  // m does not know q
+    {"k", "", "k", 5},   // k is not ready, so it has no position
+    {"", "x", "x", 6.5}, // x is gone
 };
 
-TEST(h2_the_heir_is_place_0_and_all_others_stand_one_further_back, .loops = COUNT(bequests))
+TEST(h2_successor_moves_to_the_front_of_the_schedule, .loops = COUNT(named_successors))
 {
     join(s, "hk", hear_ping, 0, "h m k");
-    hear_vers(s, "x", 5); // first heard in this slot: not expected
+    hear_vers(s, "x", 5); // x is new in this slot, so it is not expected yet (E1)
     at(s, 5);
-    if (*bequests[_i].unready != '\0') {
-        hear_unready(s, bequests[_i].unready);
+    if (*named_successors[_i].unready != '\0') {
+        hear_unready(s, named_successors[_i].unready);
     }
-    if (*bequests[_i].gone != '\0') {
-        gone(s, bequests[_i].gone);
+    if (*named_successors[_i].gone != '\0') {
+        gone(s, named_successors[_i].gone);
     }
-    hear_heir(s, "h", bequests[_i].successor);
-    ck_speaks_at(bequests[_i].at);
+    hear_heir(s, "h", named_successors[_i].successor);
+    ck_first_beacon_at(named_successors[_i].at);
 }
 
-// --- H2: what is left of a turn -----------------------------------------------------------------
+// --- H2: the successor inherits the rest of the turn --------------------------------------------
 
-CASE("H2: what is left of a turn");
+CASE("H2: the successor inherits the rest of the turn");
 
-static void (*const giving[])(struct script *, const char *, const char *) = {hear_heir,
-                                                                              hear_left_to};
+static void (*const hand_overs[])(struct script *, const char *, const char *) = {hear_heir,
+                                                                                  hear_left_to};
 
-TEST(h2_an_heir_leads_at_once_and_is_pending_for_its_own_turn, .loops = 2)
+TEST(h2_successor_holds_at_once_while_its_own_turn_is_pending, .loops = 2)
 {
-    follows_h(5);
-    giving[_i](s, "h", "m");
+    given_head_h_at(5);
+    hand_overs[_i](s, "h", "m");
     at(s, 7);
     expect(s, "5.000 > vers follows h\n"
               "5.000 > ping m h k\n"
@@ -901,11 +928,11 @@ TEST(h2_an_heir_leads_at_once_and_is_pending_for_its_own_turn, .loops = 2)
               "6.500 slot m: m h k\n");
 }
 
-// With a lease, the heir has to be heard.
-TEST(h2_an_heir_leads_when_its_beacon_is_confirmed)
+// A keepalive means that the transport acknowledges packets (J3).
+TEST(h2_successor_holds_when_its_beacon_is_acknowledged)
 {
     script_config(s)->lease_ns = 3 * NS_PER_S;
-    follows_h(5);
+    given_head_h_at(5);
     hear_heir(s, "h", "m");
     at(s, 5.1);
     proof(s, 4.999);
@@ -914,10 +941,10 @@ TEST(h2_an_heir_leads_when_its_beacon_is_confirmed)
     ck_assert(is_tagged(s));
 }
 
-TEST(h2_an_heir_that_cannot_lead_any_longer_does_not)
+TEST(h2_successor_that_loses_its_value_gets_no_hold)
 {
-    script_config(s)->takeover = TAKEOVER_SLOT; // it speaks in its time
-    follows_h(5);
+    script_config(s)->takeover = TAKEOVER_SLOT; // m does not take over at once
+    given_head_h_at(5);
     hear_heir(s, "h", "m");
     set_value(s, -1);
     forget(s);
@@ -926,23 +953,24 @@ TEST(h2_an_heir_that_cannot_lead_any_longer_does_not)
               "34.061 slot -: m h k\n");
 }
 
-// h spoke at 2. What was heard of another before -1 was sent so early that h has read it before it
-// led.
+// h sends at 2 s, and x sends a colliding beacon. If that has a value, m cannot be sure that x does
+// not hold the turn. m is then pending for a gap as usual.
 static const struct {
-    double heard;
+    double received_at;
     int value;
     bool inherits;
-} others_heard[] = {{3, 0, false}, {3, -1, true}};
+} third_beacons[] = {{3, 0, false}, {3, -1, true}};
 
-TEST(h2_no_heir_leads_at_once_that_has_heard_another, .loops = COUNT(others_heard))
+TEST(h2_successor_does_not_inherit_after_a_third_nodes_beacon_with_a_value,
+     .loops = COUNT(third_beacons))
 {
     join(s, "hk", hear_ping, 0, "h k m");
-    at(s, others_heard[_i].heard);
-    hear_ping(s, others_heard[_i].value, "x k n"); // the worse one
+    at(s, third_beacons[_i].received_at);
+    hear_ping(s, third_beacons[_i].value, "x k n"); // x loses the collision
     gone(s, "x");
     at(s, 7);
     hear_heir(s, "h", "m");
-    ck_assert(is_tagged(s) == others_heard[_i].inherits);
+    ck_assert(is_tagged(s) == third_beacons[_i].inherits);
     at(s, 8.5);
     ck_assert(is_tagged(s));
 }
@@ -958,24 +986,25 @@ TEST(h2_a_beacon_after_the_hand_over_begins_a_new_turn)
     ck_assert(!is_tagged(s));
 }
 
-// It has no beacon of its own that the tag rests on. The turn for which it is pending goes by P1.
-TEST(h2_an_heir_gives_way_to_any_beacon, .loops = 2)
+// The inherited hold does not rest on m's own beacon, so it ends even if x ranks lower. The ranking
+// (P1) decides only about the turn for which m is pending.
+TEST(h2_competing_beacon_ends_an_inherited_hold_whatever_its_rank, .loops = 2)
 {
-    bool is_better = _i == 1;
-    follows_h(5);
+    bool x_wins = _i == 1;
+    given_head_h_at(5);
     hear_heir(s, "h", "m");
     at(s, 5.5);
     forget(s);
-    hear_ping(s, is_better ? 9 : 0, "x h k");
-    ck_assert(has_line(transcript(s), is_better ? "detag by x" : "untag handover"));
+    hear_ping(s, x_wins ? 9 : 0, "x h k");
+    ck_assert(has_line(transcript(s), x_wins ? "detag by x" : "untag handover"));
     at(s, 6.5);
-    ck_assert(is_tagged(s) != is_better);
+    ck_assert(is_tagged(s) != x_wins);
 }
 
-// What k's turn has crossed is not known.
-TEST(h2_an_heir_waits_that_has_read_the_turn_after_a_sleep)
+// m reads k's beacon just after a freeze, so it does not know which beacons have collided with it.
+TEST(h2_successor_does_not_inherit_a_turn_whose_beacon_was_read_late)
 {
-    follows_h(3);
+    given_head_h_at(3);
     sleep_until(s, 13);
     timer(s);
     at(s, 13.1);
@@ -987,26 +1016,26 @@ TEST(h2_an_heir_waits_that_has_read_the_turn_after_a_sleep)
     ck_assert(is_tagged(s));
 }
 
-TEST(h2_who_ends_gives_its_turn_to_place_0)
+TEST(h2_stopping_holder_names_the_first_node_in_the_schedule_as_successor)
 {
-    spoke_at_10_5(13);
+    given_own_turn_at(13);
     stop(s);
     expect(s, "13.000 untag stop\n"
               "13.000 > vers left heir k\n");
 }
 
-CASE("H2: to another by name");
+CASE("H2: hand-over to a named successor");
 
-TEST(h2_an_outsider_can_be_the_heir)
+TEST(h2_outsider_can_be_the_successor)
 {
     join(s, "azvdjr", hear_ping, 0, "a");
     at(s, 5);
     hear_heir(s, "a", "m");
-    ck_speaks_at(5);
+    ck_first_beacon_at(5);
 }
 
-// H4: nor does another get its place in a table that is full.
-TEST(h2_an_heir_is_not_forgotten)
+// New names overflow the node table, but must not evict x (H4). m stays behind x and k.
+TEST(h2_successor_is_not_evicted_from_a_full_node_table)
 {
     join(s, "hk", hear_ping, 0, "h m k");
     hear_vers(s, "x", 5);
@@ -1017,17 +1046,17 @@ TEST(h2_an_heir_is_not_forgotten)
         snprintf(name, sizeof name, "n%d", i);
         hear_unready(s, name);
     }
-    ck_speaks_at(7);
+    ck_first_beacon_at(7);
 }
 
-TEST(h2_an_heir_is_one_for_that_turn_alone)
+TEST(h2_successor_is_named_for_one_turn_only)
 {
     join(s, "hkn", hear_ping, 0, "h m k n");
     at(s, 3);
     hear_heir(s, "h", "m");
     at(s, 3.2);
-    hear_ping(s, 0, "n h m k"); // it was faster
+    hear_ping(s, 0, "n h m k"); // n takes over before m does
     hear_unready(s, "h");
     gone(s, "n");
-    ck_speaks_at(3.2 + 3); // a gap after n's beacon, and k has a place before m's
+    ck_first_beacon_at(3.2 + 3); // one gap after n's beacon, and one more because k is ahead of m
 }
