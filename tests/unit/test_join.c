@@ -1,5 +1,15 @@
 // SPDX-License-Identifier: MIT
-// Coming in quietly (J1), telling newcomers who is one of ours (M1), and equal names (J5).
+// Tests how a node joins a group and how the members respond (J1), when a node introduces itself
+// with `vers` (M1), how that changes in a large group (M5), and what happens when two processes
+// have the same name (J5). The labels are rules of doc/protocol/beacons.md.
+//
+// A newcomer sends `init` and `vers`, and then listens for a beacon or a `hist`, from which it
+// learns the ring, its own copy of the history. Python nodes ignore `init`, so the newcomer also
+// sends them a query, which the transcripts show as "> vers asks" (X1). A `vers` has a nonce, which
+// identifies the process and shows that it runs actord.
+//
+// Each test runs one node, m, with the nonce 1000, and plays all other nodes. script.h explains the
+// transcripts. The cycle is 10 s and the gap 1.5 s. Random delays are 0 unless a test sets them.
 
 #include "harness/test.h"
 #include "script.h"
@@ -21,28 +31,29 @@ static void tear_down(void)
     script_free(s);
 }
 
-// --- Situations to begin with ------------------------------------------------------------------
+// --- Starting situations ------------------------------------------------------------------------
 
-// The link is up since 1.
-static void listening(void)
+// m connects at 1 s, and listens until 4.75 s.
+static void given_listening(void)
 {
     at(s, 1);
     link_up(s);
     forget(s);
 }
 
-// Nobody spoke: tagged from 6.25 on, and it is 7.
-static void alone_and_tagged(void)
+// m finds no other node, sends its beacon at 4.75 s, and holds the turn from 6.25 s. Runs until 7
+// s.
+static void given_alone_and_holding(void)
 {
-    listening();
+    given_listening();
     at(s, 7);
     forget(s);
 }
 
-// a spoke at 2 with this ring, and it is 4.
-static void on_ring(const char *ring)
+// m receives a's beacon with this history at 2 s. Runs until 4 s.
+static void given_ring(const char *ring)
 {
-    listening();
+    given_listening();
     at(s, 2);
     hear_ping(s, 0, ring);
     at(s, 4);
@@ -54,7 +65,7 @@ static void on_ring(const char *ring)
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("J1: the newcomer");
 
-TEST(j1_says_init_and_vers_then_listens)
+TEST(j1_newcomer_sends_init_and_vers_and_then_listens)
 {
     at(s, 1);
     link_up(s);
@@ -66,18 +77,18 @@ TEST(j1_says_init_and_vers_then_listens)
               "2.500 > vers asks\n");
 }
 
-TEST(j1_one_question_is_enough)
+TEST(j1_query_of_another_node_cancels_own_query)
 {
-    listening();
+    given_listening();
     at(s, 2);
     hear_question(s, "a");
     at(s, 4.7);
     expect(s, "");
 }
 
-TEST(j1_nobody_asks_who_has_been_answered)
+TEST(j1_hist_cancels_the_query)
 {
-    listening();
+    given_listening();
     at(s, 2);
     hear_hist(s, 0, "a b");
     forget(s);
@@ -85,26 +96,27 @@ TEST(j1_nobody_asks_who_has_been_answered)
     expect(s, "");
 }
 
-// A Python node answers what is older than its own set, with what it once heard of anybody.
-TEST(j1_waits_for_the_next_beacon_where_there_are_python_nodes)
+// A Python node responds to the query with a `vers` without a nonce. It sends no `hist`, so m must
+// wait for a regular beacon.
+TEST(j1_response_of_a_python_node_extends_the_listening_once)
 {
-    listening();
+    given_listening();
     at(s, 2.6);
     hear_vers(s, "x", 0);
     forget(s);
     at(s, 4);
-    hear_vers(s, "x", 0); // once
+    hear_vers(s, "x", 0); // a second response changes nothing
     at(s, 16.5);
-    expect(s, "16.350   J1\n" // cycle + 2.5 gap later
+    expect(s, "16.350   J1\n" // cycle + 2.5 gap after the first response
               "16.350 > ping m\n");
 }
 
-TEST(j1_waits_for_as_long_as_their_cycle_is)
+TEST(j1_extended_listening_uses_the_cycle_of_the_python_node)
 {
     struct params params = script_config(s)->params;
     params.version = 4;
     params.cycle_ns = 60 * NS_PER_S;
-    listening();
+    given_listening();
     at(s, 2.6);
     hear_python_set(s, "x", &params);
     forget(s);
@@ -114,9 +126,9 @@ TEST(j1_waits_for_as_long_as_their_cycle_is)
     expect_line(s, "> ping m");
 }
 
-TEST(j1_takes_the_ring_of_that_beacon)
+TEST(j1_beacon_in_the_extended_listening_gives_the_ring)
 {
-    listening();
+    given_listening();
     at(s, 2.6);
     hear_vers(s, "x", 0);
     at(s, 12);
@@ -128,9 +140,9 @@ TEST(j1_takes_the_ring_of_that_beacon)
               "13.500 slot a: a b\n");
 }
 
-TEST(j1_begins_when_nobody_spoke)
+TEST(j1_newcomer_sends_the_first_beacon_if_none_arrives)
 {
-    listening();
+    given_listening();
     at(s, 7);
     expect(s, "2.500 > vers asks\n"
               "4.750   J1\n"
@@ -141,24 +153,24 @@ TEST(j1_begins_when_nobody_spoke)
 
 static const struct {
     double draw;
-    const char *begin;
+    const char *expected_text;
 } listen_times[] = {
     {0, "2.500 > vers asks\n4.750   J1\n4.750 > ping m\n"},
     {0.5, "2.875 > vers asks\n5.500   J1\n5.500 > ping m\n"},
     {0.999, "3.249 > vers asks\n6.248   J1\n6.248 > ping m\n"},
 };
 
-TEST(j1_listens_two_and_a_half_gap_and_up_to_one_more_by_chance, .loops = COUNT(listen_times))
+TEST(j1_listening_lasts_two_and_a_half_gaps_plus_a_random_delay, .loops = COUNT(listen_times))
 {
     script_draws(s, &listen_times[_i].draw, 1);
-    listening();
+    given_listening();
     at(s, 6.2485);
-    expect(s, listen_times[_i].begin);
+    expect(s, listen_times[_i].expected_text);
 }
 
-TEST(j1_only_a_beacon_or_hist_counts_as_heard)
+TEST(j1_init_and_vers_do_not_end_the_listening)
 {
-    listening();
+    given_listening();
     at(s, 2);
     hear_init(s, "a");
     hear_vers(s, "a", 5);
@@ -171,7 +183,7 @@ TEST(j1_only_a_beacon_or_hist_counts_as_heard)
 
 TEST(j1_a_beacon_ends_listening_and_gives_the_ring)
 {
-    listening();
+    given_listening();
     at(s, 2);
     hear_vers(s, "a", 5);
     hear_ping(s, 0, "a b");
@@ -179,22 +191,22 @@ TEST(j1_a_beacon_ends_listening_and_gives_the_ring)
     expect(s, "2.000   J1: a\n"
               "3.500 ping a\n"
               "3.500 slot a: a b\n");
-    at(s, 12); // the expected newcomer, at a willing hand-over: one gap before the cycle's end
+    at(s, 12); // m is expected to enter the ring, and sends cycle - gap after a (E1)
     expect(s, "10.500 > ping m a b\n"
               "12.000 tag slot=2 until=20.415\n"
               "12.000 slot m: m a b\n");
 }
 
-TEST(j1_a_newcomer_by_hist_is_not_expected_in_that_slot)
+TEST(j1_newcomer_that_learns_the_ring_from_a_hist_waits_for_the_next_slot)
 {
-    listening();
+    given_listening();
     at(s, 2);
     hear_vers(s, "b", 5);
     hear_hist(s, 0, "a b");
     expect(s, "2.000   J1: a\n");
     at(s, 13);
     hear_ping(s, 0, "b a");
-    at(s, 21.5); // but in the next
+    at(s, 21.5); // m enters the ring after b's turn
     expect(s, "3.500 ping a\n"
               "3.500 slot a: a b\n"
               "13.000   F1: b\n"
@@ -203,9 +215,9 @@ TEST(j1_a_newcomer_by_hist_is_not_expected_in_that_slot)
               "21.500 > ping m b a\n");
 }
 
-TEST(j1_a_ring_that_is_longer_than_mine_may_be_is_cut)
+TEST(j1_received_ring_is_truncated_to_the_local_size)
 {
-    listening();
+    given_listening();
     at(s, 2);
     hear_hist(s, 0, "a b c d e f g");
     at(s, 4);
@@ -214,7 +226,7 @@ TEST(j1_a_ring_that_is_longer_than_mine_may_be_is_cut)
               "3.500 slot a: a b c d e full\n");
 }
 
-TEST(j1_a_disabled_node_is_quiet_and_learns_the_ring)
+TEST(j1_disabled_node_learns_the_ring_without_sending)
 {
     script_config(s)->enabled = false;
     at(s, 1);
@@ -228,11 +240,11 @@ TEST(j1_a_disabled_node_is_quiet_and_learns_the_ring)
               "11.500 slot a: a b\n");
 }
 
-TEST(j2_enabling_a_node_whose_ring_is_long_silent_begins_to_listen)
+TEST(j2_enabled_node_joins_afresh_if_its_ring_is_out_of_date)
 {
     script_config(s)->enabled = false;
     join(s, "", hear_ping, 0, "a b m");
-    at(s, 15.8); // more than cycle + 2.5 gap after 2
+    at(s, 15.8); // more than cycle + 2.5 gap after a's beacon
     forget(s);
     enable(s, true);
     at(s, 20);
@@ -241,10 +253,10 @@ TEST(j2_enabling_a_node_whose_ring_is_long_silent_begins_to_listen)
               "15.800   J1\n"
               "17.300 > vers asks\n"
               "19.550   J1\n"
-              "19.550 > ping m\n"); // what it knew of turns is over
+              "19.550 > ping m\n"); // m has discarded the old ring
 }
 
-TEST(j2_enabled_for_the_first_time_it_says_init)
+TEST(j2_node_sends_init_when_it_is_first_enabled)
 {
     script_config(s)->enabled = false;
     join(s, "", hear_ping, 0, "a b");
@@ -256,10 +268,10 @@ TEST(j2_enabled_for_the_first_time_it_says_init)
               "5.000   J1\n");
 }
 
-TEST(j1_enabling_a_node_that_heard_nobody_begins_to_listen)
+TEST(j1_enabled_node_without_a_ring_begins_to_listen)
 {
     script_config(s)->enabled = false;
-    listening();
+    given_listening();
     at(s, 10);
     enable(s, true);
     at(s, 14);
@@ -271,9 +283,9 @@ TEST(j1_enabling_a_node_that_heard_nobody_begins_to_listen)
               "13.750 > ping m\n");
 }
 
-TEST(j1_joins_quietly_again_when_the_link_is_back)
+TEST(j1_node_joins_again_after_a_reconnection)
 {
-    on_ring("a m b");
+    given_ring("a m b");
     link_down(s);
     hear_ping(s, 0, "b a m");
     at(s, 20);
@@ -290,8 +302,8 @@ TEST(j1_joins_quietly_again_when_the_link_is_back)
               "22.500 slot c: c a\n");
 }
 
-// a would have answered.
-TEST(j1_with_nobody_left_it_begins_a_ring_of_its_own)
+// a runs actord, so it would respond to m's `init` if it were still there.
+TEST(j1_reconnected_node_starts_a_new_ring_if_nobody_responds)
 {
     join(s, "a", hear_ping, 0, "a m b");
     at(s, 4);
@@ -306,9 +318,9 @@ TEST(j1_with_nobody_left_it_begins_a_ring_of_its_own)
               "9.250 slot m: m\n");
 }
 
-// a's turn is over by then, and b gives its turn up: with two places before its own m would speak
-// at 23.1.
-TEST(j1_who_comes_is_quiet_for_two_and_a_half_gap_whatever_it_hears)
+// m reconnects at 20 s, and learns that the head b is gone. With only a ahead of it in the
+// schedule, m would otherwise take over at 23.1 s (H2).
+TEST(j1_reconnected_node_waits_two_and_a_half_gaps_even_if_the_head_is_gone)
 {
     join(s, "ab", hear_ping, 0, "a m b");
     at(s, 20);
@@ -324,34 +336,37 @@ TEST(j1_who_comes_is_quiet_for_two_and_a_half_gap_whatever_it_hears)
     expect_line(s, "> ping m b");
 }
 
+// The broker reports `announced` members when m connects. Such a member may hold the turn although
+// it has just been cut off, so m listens until that hold must have ended.
 static const struct {
-    int lease_s;
+    int keepalive_s;
     uint32_t announced;
-    enum { SILENT, READY, UNREADY } answer;
-    bool is_new;
+    enum { SILENT, READY, UNREADY } response;
+    bool is_newcomer;
     double listens_until;
 } present_members[] = {
-    {6, 1, SILENT, false, 7},     // the lease
-    {20, 1, SILENT, false, 11},   // the cycle is shorter
-    {6, 1, READY, false, 7},      // the member is cut off after its `vers`
+    {6, 1, SILENT, false, 7},     // m listens for one keepalive
+    {20, 1, SILENT, false, 11},   // but for at most one cycle
+    {6, 1, READY, false, 7},      // the member may be cut off after its `vers`
     {6, 1, UNREADY, false, 4.75}, // the member cannot hold the turn
-    {6, 1, UNREADY, true, 7},     // only a later newcomer answers
-    {6, 0, SILENT, false, 4.75},  // nobody is announced
-    {0, 1, SILENT, false, 4.75},  // a link without a lease
+    {6, 1, UNREADY, true, 7},     // the `vers` comes from a newcomer
+    {6, 0, SILENT, false, 4.75},  // the broker reports no member
+    {0, 1, SILENT, false, 4.75},  // the transport has no keepalive
 };
 
-TEST(j1_waits_out_the_tag_of_a_present_but_silent_member, .loops = COUNT(present_members))
+TEST(j1_newcomer_listens_longer_if_a_silent_member_may_hold_the_turn,
+     .loops = COUNT(present_members))
 {
     at(s, 1);
-    link_up_with_members(s, present_members[_i].lease_s, present_members[_i].announced);
+    link_up_with_members(s, present_members[_i].keepalive_s, present_members[_i].announced);
     forget(s);
     at(s, 1.25);
-    if (present_members[_i].is_new) {
+    if (present_members[_i].is_newcomer) {
         hear_init(s, "a");
     }
-    if (present_members[_i].answer == READY) {
+    if (present_members[_i].response == READY) {
         hear_vers(s, "a", 5);
-    } else if (present_members[_i].answer == UNREADY) {
+    } else if (present_members[_i].response == UNREADY) {
         hear_unready(s, "a");
     }
     for (int half = 3; half < 2 * present_members[_i].listens_until; half++) {
@@ -364,10 +379,10 @@ TEST(j1_waits_out_the_tag_of_a_present_but_silent_member, .loops = COUNT(present
     ck_assert(strstr(transcript(s), "  J1\n") != NULL);
 }
 
-TEST(j1_nobody_waits_for_its_own_echo)
+TEST(j1_echoes_of_own_messages_do_not_disturb_the_join)
 {
     script_config(s)->echoes = true;
-    listening();
+    given_listening();
     at(s, 1.5);
     hear_init(s, "m");
     hear_vers(s, "m", 1000);
@@ -381,47 +396,48 @@ TEST(j1_nobody_waits_for_its_own_echo)
               "6.250 slot m: m\n");
 }
 
-// --- J1: those that are there ------------------------------------------------------------------
+// --- J1: the members respond --------------------------------------------------------------------
 
-CASE("J1: those that are there");
+CASE("J1: the members respond");
 
+// x joins at 4 s. The further back m is on the ring, the later it responds.
 static const struct {
-    const char *ring, *answer;
-} answers[] = {
-    {"a m b", "4.750 > vers\n4.750 > hist a m b\n"}, // M1
+    const char *ring, *response;
+} responses[] = {
+    {"a m b", "4.750 > vers\n4.750 > hist a m b\n"}, // the `vers` introduces m (M1)
     {"a b m", "5.125 > vers\n5.125 > hist a b m\n"},
     {"a b c m", "5.312 > vers\n5.312 > hist a b c m\n"},
-    {"a b", ""}, // an outsider
+    {"a b", ""}, // m is not on the ring
 };
 
-TEST(j1_a_newcomer_is_answered_by_the_ring_one_after_the_other, .loops = COUNT(answers))
+TEST(j1_ring_node_responds_to_init_after_a_delay_for_its_position, .loops = COUNT(responses))
 {
-    on_ring(answers[_i].ring);
+    given_ring(responses[_i].ring);
     hear_init(s, "x");
     at(s, 9);
-    expect(s, answers[_i].answer);
+    expect(s, responses[_i].response);
 }
 
-TEST(j1_the_holder_answers_at_once)
+TEST(j1_holder_responds_to_init_at_once)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_init(s, "x");
     expect(s, "7.000 > vers\n"
               "7.000 > hist m\n");
 }
 
-TEST(j1_a_node_that_is_not_ready_answers_nobody)
+TEST(j1_node_that_is_not_ready_sends_no_hist_to_a_newcomer)
 {
     script_value(s, -1);
-    on_ring("a m b");
+    given_ring("a m b");
     hear_init(s, "x");
     at(s, 9);
     expect(s, "4.000 > vers\n"); // M1
 }
 
-TEST(j1_a_node_that_listens_answers_nobody)
+TEST(j1_listening_node_sends_no_hist_to_a_newcomer)
 {
-    on_ring("a m b");
+    given_ring("a m b");
     link_down(s);
     link_up(s);
     forget(s);
@@ -431,27 +447,27 @@ TEST(j1_a_node_that_listens_answers_nobody)
               "5.500 > vers asks\n");
 }
 
-// The hist of another about the holder may have been under way before the newcomer listened.
-TEST(j1_the_holder_answers_whatever_others_have_said_of_it)
+// Another node may have sent its `hist` about m's turn before the newcomer began to listen.
+TEST(j1_hist_of_another_node_does_not_delay_or_cancel_the_holders_response)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     at(s, 8);
     hear_hist(s, 0, "m b");
     hear_init(s, "x");
     expect(s, "8.000 > vers\n"
               "8.000 > hist m\n");
     at(s, 8.1);
-    hear_init(s, "y"); // its own last one delays the next
+    hear_init(s, "y"); // m's own `hist` delays the next by a gap
     at(s, 9);
-    hear_hist(s, 0, "m b"); // that of another does not stand for it
+    hear_hist(s, 0, "m b"); // another node's `hist` does not cancel it
     at(s, 9.6);
     expect(s, "9.500 > vers\n"
               "9.500 > hist m\n");
 }
 
-TEST(j1_one_answer_is_enough)
+TEST(j1_hist_of_another_node_cancels_the_response_to_a_newcomer)
 {
-    on_ring("a m b");
+    given_ring("a m b");
     hear_init(s, "x");
     at(s, 4.7);
     hear_hist(s, 0, "a m b");
@@ -459,11 +475,11 @@ TEST(j1_one_answer_is_enough)
     expect(s, "");
 }
 
-TEST(j1_a_turn_is_an_answer_too)
+TEST(j1_next_beacon_cancels_the_response_to_a_newcomer)
 {
-    on_ring("a m b");
+    given_ring("a m b");
     at(s, 8.5);
-    hear_init(s, "x"); // to be answered at 9.25
+    hear_init(s, "x"); // m's response is due at 9.25 s
     at(s, 9.2);
     hear_ping(s, 0, "b a m");
     at(s, 14);
@@ -472,9 +488,9 @@ TEST(j1_a_turn_is_an_answer_too)
               "10.700 slot b: b a m\n");
 }
 
-TEST(j1_many_newcomers_share_an_answer)
+TEST(j1_two_newcomers_share_one_response)
 {
-    on_ring("a m b");
+    given_ring("a m b");
     hear_init(s, "x");
     at(s, 4.5);
     hear_init(s, "y");
@@ -483,9 +499,9 @@ TEST(j1_many_newcomers_share_an_answer)
               "4.750 > hist a m b\n");
 }
 
-TEST(j1_the_next_newcomer_is_answered_one_gap_after_the_last)
+TEST(j1_responses_to_newcomers_are_at_least_a_gap_apart)
 {
-    on_ring("a m b");
+    given_ring("a m b");
     hear_init(s, "x");
     at(s, 4.8);
     hear_init(s, "y");
@@ -496,15 +512,15 @@ TEST(j1_the_next_newcomer_is_answered_one_gap_after_the_last)
               "6.250 > hist a m b\n");
 }
 
-// --- M1: who is one of ours --------------------------------------------------------------------
+// --- M1: a node introduces itself with `vers` ---------------------------------------------------
 
-CASE("M1: who is one of ours");
+CASE("M1: a node introduces itself");
 
 TEST(m1_a_ring_node_introduces_itself_once_right_before_its_next_beacon)
 {
-    on_ring("a b m");
+    given_ring("a b m");
     hear_init(s, "x");
-    hear_hist(s, 0, "a b m"); // J1: another has answered
+    hear_hist(s, 0, "a b m"); // another node has responded (J1)
     forget(s);
     at(s, 12);
     expect(s, "12.000 > vers\n"
@@ -513,9 +529,9 @@ TEST(m1_a_ring_node_introduces_itself_once_right_before_its_next_beacon)
     ck_assert(!has_line(transcript(s), "> vers"));
 }
 
-TEST(m1_who_answers_a_newcomer_has_introduced_itself)
+TEST(m1_node_that_has_responded_needs_no_vers_before_its_beacon)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_init(s, "x");
     expect(s, "7.000 > vers\n"
               "7.000 > hist m\n");
@@ -523,51 +539,51 @@ TEST(m1_who_answers_a_newcomer_has_introduced_itself)
     expect(s, "13.080 > ping m\n");
 }
 
-// A node that is not ready may have no turn for long. If it waited for its beacon, the newcomer
-// would take it for a Python node.
-TEST(m1_who_is_on_the_ring_and_not_ready_introduces_itself_within_a_gap)
+// A node that is not ready may send no beacon for a long time. If it put its `vers` off until then,
+// the newcomer would take it for a Python node.
+TEST(m1_unready_ring_node_introduces_itself_within_a_gap)
 {
     script_value(s, -1);
     script_draws(s, (double[]){0, 0.5}, 2);
-    on_ring("a m b");
+    given_ring("a m b");
     hear_init(s, "x");
     forget(s);
     at(s, 9);
     expect(s, "4.750 > vers\n");
 }
 
-TEST(m1_an_outsider_stays_silent)
+TEST(m1_outsider_does_not_respond_to_init)
 {
-    on_ring("a b");
+    given_ring("a b");
     hear_init(s, "x");
     at(s, 10);
     expect(s, "");
 }
 
-// Node a, the head, goes on early, as a node does that takes itself for alone. A node with a place
-// says then that it is there; otherwise a would renew its tag for ever.
+// The head a sends its next beacon early, as a node does that believes that it is alone (D2). If m
+// is in the schedule, it responds with `vers`. Otherwise a would renew its turn for ever.
 static const struct {
-    const char *ours, *ring;
-    hear_turn *hear; // by a hist nobody is expected at first
-    double again;    // after its first beacon
+    const char *actord, *ring;
+    hear_turn *hear; // after a `hist`, m is not expected in the first slot (E1)
+    double again;    // the time between a's beacons
     int value;
-    bool says;
+    bool sends;
 } renewals[] = {
-    {"a", "a", hear_ping, 8.33, 0, true},   // expected
-    {"a", "a", hear_hist, 8.33, 0, false},  // not yet
-    {"az", "a", hear_ping, 8.33, 0, false}, // z is
-    {"a", "a m", hear_ping, 8.33, 0, true}, // the next in the line
+    {"a", "a", hear_ping, 8.33, 0, true},   // m is expected to enter the ring
+    {"a", "a", hear_hist, 8.33, 0, false},  // m is not expected yet
+    {"az", "a", hear_ping, 8.33, 0, false}, // z is expected instead
+    {"a", "a m", hear_ping, 8.33, 0, true}, // m is next on the ring
     {"abc", "a m b c", hear_ping, 8.33, 0, true},
-    {"abc", "a m b c", hear_ping, 9.249, 0, true}, // half a gap before the cycle's end
+    {"abc", "a m b c", hear_ping, 9.249, 0, true}, // a beacon is early until cycle - gap/2
     {"abc", "a m b c", hear_ping, 9.251, 0, false},
-    {"a", "a m", hear_ping, 8.33, -1, false}, // it cannot lead
+    {"a", "a m", hear_ping, 8.33, -1, false}, // m has no value
 };
 
-TEST(m1_who_has_a_place_tells_one_that_renews_that_it_is_there, .loops = COUNT(renewals))
+TEST(m1_scheduled_node_introduces_itself_to_a_head_that_renews, .loops = COUNT(renewals))
 {
     script_draws(s, (double[]){0, 0.5}, 2);
     script_value(s, renewals[_i].value);
-    join(s, renewals[_i].ours, renewals[_i].hear, 0, renewals[_i].ring);
+    join(s, renewals[_i].actord, renewals[_i].hear, 0, renewals[_i].ring);
     double again = 2 + renewals[_i].again;
     at(s, again);
     hear_ping(s, 0, renewals[_i].ring);
@@ -576,15 +592,15 @@ TEST(m1_who_has_a_place_tells_one_that_renews_that_it_is_there, .loops = COUNT(r
     ck_assert(!has_line(transcript(s), "> vers"));
     at(s, again + 8);
     const char *text = transcript(s);
-    ck_assert_msg(has_line(text, "> vers") == renewals[_i].says, "%s", text);
+    ck_assert_msg(has_line(text, "> vers") == renewals[_i].sends, "%s", text);
 }
 
-TEST(m1_it_says_so_once_for_each_renewal)
+TEST(m1_node_introduces_itself_once_for_each_renewal)
 {
     script_draws(s, (double[]){0, 0.5, 0.25}, 3);
     join(s, "abc", hear_ping, 0, "a m b c");
     at(s, 10.33);
-    hear_ping(s, 0, "a m b"); // the last has left its ring
+    hear_ping(s, 0, "a m b"); // the renewal has dropped c (F4)
     at(s, 18.66);
     hear_ping(s, 0, "a m");
     at(s, 26);
@@ -600,11 +616,11 @@ TEST(m1_it_says_so_once_for_each_renewal)
               "20.160 slot a: a m\n");
 }
 
-// Those of the other island may never have heard of it.
-TEST(m1_who_reports_recover_says_who_it_is_within_a_gap)
+// The nodes of the other partition may never have received m's `vers`.
+TEST(m1_node_that_reports_recover_introduces_itself_within_a_gap)
 {
     script_draws(s, (double[]){0, 0.5}, 2);
-    on_ring("a m b");
+    given_ring("a m b");
     hear_ping(s, 0, "x y");
     at(s, 7);
     expect(s, "4.000   F2: x\n"
@@ -612,34 +628,35 @@ TEST(m1_who_reports_recover_says_who_it_is_within_a_gap)
               "4.750 > vers\n");
 }
 
-TEST(m1_those_who_listen_introduce_themselves_at_a_random_time_in_one_gap)
+TEST(m1_listening_node_introduces_itself_after_a_random_delay)
 {
     script_draws(s, (double[]){0, 0.5}, 2);
-    listening();
+    given_listening();
     at(s, 2);
     hear_init(s, "x");
     at(s, 2.5);
-    hear_init(s, "y"); // one answer does for both
+    hear_init(s, "y"); // one `vers` serves both newcomers
     at(s, 4.7);
     expect(s, "2.500 > vers asks\n"
               "2.750 > vers\n");
 }
 
-TEST(m1_a_disabled_node_introduces_itself_to_nobody)
+TEST(m1_disabled_node_does_not_introduce_itself)
 {
     script_config(s)->enabled = false;
-    listening();
+    given_listening();
     hear_init(s, "x");
     at(s, 10);
     expect(s, "");
 }
 
-// --- M5: in a crowd -----------------------------------------------------------------------------
+// --- M5: large groups ---------------------------------------------------------------------------
 
-CASE("M5: in a crowd");
+CASE("M5: large groups");
 
-// So many others are there when the link comes up, at 1; of the first draws each is a half.
-static void among(int others)
+// m connects at 1 s, and the transport has reported `others` nodes as present. The first three
+// random delays are half of their maximum.
+static void given_group_of(int others)
 {
     static const double halves[] = {0.5, 0.5, 0.5};
     char name[16];
@@ -652,24 +669,26 @@ static void among(int others)
     link_up(s);
 }
 
+// From 32 other nodes on, a group is large. The `init` is then delayed by up to half a gap, and the
+// `vers` by up to one gap, plus one for each 32 nodes.
 static const struct {
     int others;
-    const char *says;
+    const char *sends;
 } crowds[] = {
     {31, "1.000 > init\n1.000 > vers\n1.000   J1\n"},
-    {32, "1.000   J1\n1.375 > init\n2.500 > vers\n"}, // a half of half a gap, and of two gaps
-    {64, "1.000   J1\n1.375 > init\n3.250 > vers\n"}, // of three
+    {32, "1.000   J1\n1.375 > init\n2.500 > vers\n"}, // half of two gaps
+    {64, "1.000   J1\n1.375 > init\n3.250 > vers\n"}, // half of three gaps
 };
 
-TEST(m5_words_are_spread_over_as_many_as_there_are, .loops = sizeof crowds / sizeof *crowds)
+TEST(m5_random_delay_of_a_newcomer_grows_with_the_group, .loops = sizeof crowds / sizeof *crowds)
 {
-    among(crowds[_i].others);
+    given_group_of(crowds[_i].others);
     at(s, crowds[_i].others < 64 ? 2.8 : 3.3);
-    const char *said = strchr(transcript(s), '\n') + 1; // behind the parameters
-    ck_assert_str_eq(said, crowds[_i].says);
+    const char *sent_text = strchr(transcript(s), '\n') + 1; // skips the `setup` event
+    ck_assert_str_eq(sent_text, crowds[_i].sends);
 }
 
-TEST(m5_a_newcomer_takes_the_number_that_the_transport_tells,
+TEST(m5_newcomer_uses_the_group_size_that_the_transport_reports,
      .loops = sizeof crowds / sizeof *crowds)
 {
     static const double halves[] = {0.5, 0.5, 0.5};
@@ -677,14 +696,14 @@ TEST(m5_a_newcomer_takes_the_number_that_the_transport_tells,
     script_draws(s, halves, 3);
     link_up_in_crowd(s, (uint32_t)crowds[_i].others);
     at(s, crowds[_i].others < 64 ? 2.8 : 3.3);
-    ck_assert_str_eq(strchr(transcript(s), '\n') + 1, crowds[_i].says);
+    ck_assert_str_eq(strchr(transcript(s), '\n') + 1, crowds[_i].sends);
 }
 
-// The number may be of nodes that have died.
-TEST(m5_that_number_ends_with_the_listening)
+// The transport's count may include nodes that have died.
+TEST(m5_reported_group_size_applies_only_while_listening)
 {
     static const double at_once[] = {0, 0, 0}, half[] = {0.5};
-    script_value(s, -1); // a node without a value answers an `init` at a time of its own
+    script_value(s, -1); // without a value, m responds to `init` after a random delay
     at(s, 1);
     script_draws(s, at_once, 3);
     link_up_in_crowd(s, 1000);
@@ -697,7 +716,7 @@ TEST(m5_that_number_ends_with_the_listening)
     expect(s, "2.750 > vers\n");
 }
 
-TEST(m5_that_number_is_not_for_a_later_enable)
+TEST(m5_reported_group_size_does_not_apply_to_a_node_enabled_later)
 {
     script_config(s)->enabled = false;
     at(s, 1);
@@ -708,9 +727,9 @@ TEST(m5_that_number_is_not_for_a_later_enable)
     expect(s, "500.000 > init\n500.000 > vers\n500.000   J1\n");
 }
 
-TEST(m5_one_init_is_enough)
+TEST(m5_init_of_another_node_cancels_own_delayed_init)
 {
-    among(32);
+    given_group_of(32);
     at(s, 1.3);
     forget(s);
     hear_init(s, "x07");
@@ -718,9 +737,9 @@ TEST(m5_one_init_is_enough)
     expect(s, "");
 }
 
-TEST(m5_who_listens_introduces_itself_once)
+TEST(m5_listening_node_introduces_itself_only_once)
 {
-    among(32);
+    given_group_of(32);
     at(s, 2.6);
     forget(s);
     hear_init(s, "x07");
@@ -773,41 +792,42 @@ TEST(m5_a_response_to_an_init_is_kept_if_it_also_carries_a_new_preference)
     expect(s, "2.000 > vers prefer 1\n");
 }
 
-// --- J5: the later one -------------------------------------------------------------------------
+// --- J5: the newer of two processes with one name -----------------------------------------------
 
-CASE("J5: the later one");
+CASE("J5: the newer process");
 
 static const uint64_t other_nonces[] = {999, 1001};
 
 TEST(j5_a_listening_node_stops_when_its_name_is_taken, .loops = COUNT(other_nonces))
 {
-    listening();
+    given_listening();
     at(s, 2);
     hear_vers(s, "m", other_nonces[_i]);
     expect(s, "2.000 ! from another node of this node's name\n"
               "2.000 name-taken\n");
 }
 
-TEST(j5_a_process_that_leaves_takes_no_name)
+TEST(j5_vers_of_a_leaving_process_does_not_stop_a_newcomer)
 {
-    listening();
+    given_listening();
     at(s, 2);
     hear_left(s, "m", 999);
     expect(s, "2.000 ! from another node of this node's name\n"
               "2.000   J5: m\n");
 }
 
-TEST(j5_a_node_that_has_not_spoken_yet_stops_too)
+TEST(j5_node_that_has_sent_no_beacon_stops_when_its_name_is_taken)
 {
-    on_ring("a b");
+    given_ring("a b");
     hear_vers(s, "m", 2000);
     expect(s, "4.000 ! from another node of this node's name\n"
               "4.000 name-taken\n");
 }
 
-TEST(j5_a_node_that_comes_back_is_the_later_one_again)
+// The other's `init` makes m the older process, but only until m reconnects.
+TEST(j5_reconnected_node_counts_as_the_newer_process)
 {
-    listening();
+    given_listening();
     hear_init(s, "m");
     at(s, 7);
     link_down(s);
@@ -818,10 +838,10 @@ TEST(j5_a_node_that_comes_back_is_the_later_one_again)
               "7.000 name-taken\n");
 }
 
-// Both at once: the message is read before the timer.
-TEST(j5_stops_even_when_listening_ends_in_the_same_step)
+// The message arrives just as the listening ends, and is read before the timer runs.
+TEST(j5_newcomer_stops_even_if_its_listening_ends_in_the_same_step)
 {
-    listening();
+    given_listening();
     at(s, 4.7);
     sleep_until(s, 4.75);
     forget(s);
@@ -830,22 +850,22 @@ TEST(j5_stops_even_when_listening_ends_in_the_same_step)
               "4.750 name-taken\n");
 }
 
-TEST(j5_one_that_has_stopped_wants_no_more_timers)
+TEST(j5_stopped_node_sets_no_more_timers)
 {
-    listening();
+    given_listening();
     at(s, 2);
     hear_vers(s, "m", 5);
     forget(s);
-    at(s, 100); // would never come back with a deadline that stays
+    at(s, 100); // this would loop for ever if a deadline remained
     expect(s, "");
 }
 
-// A Python node answers with the set as it heard it, under the name of whoever sent it then.
-TEST(j5_a_python_echo_of_my_name_is_a_set_and_nothing_else)
+// A Python node repeats parameters under the name of their original sender, which may be m.
+TEST(j5_python_vers_under_own_name_only_carries_parameters)
 {
     struct params params = script_config(s)->params;
     params.version = 4;
-    listening();
+    given_listening();
     at(s, 2);
     hear_python_set(s, "m", &params);
     expect(s, "2.000 setup 4 by m\n");
@@ -853,20 +873,20 @@ TEST(j5_a_python_echo_of_my_name_is_a_set_and_nothing_else)
     expect_line(s, "> ping m");
 }
 
-TEST(j5_its_own_vers_takes_no_name)
+TEST(j5_echo_of_own_vers_is_ignored)
 {
-    listening();
+    given_listening();
     hear_vers(s, "m", 1000);
     expect(s, "");
 }
 
-// --- J5: the older one -------------------------------------------------------------------------
+// --- J5: the older of two processes with one name -----------------------------------------------
 
-CASE("J5: the older one");
+CASE("J5: the older process");
 
-TEST(j5_of_two_that_start_the_older_one_stays)
+TEST(j5_older_of_two_starting_processes_keeps_the_name)
 {
-    listening();
+    given_listening();
     at(s, 3);
     forget(s);
     hear_init(s, "m");
@@ -884,7 +904,7 @@ TEST(j5_of_two_that_start_the_older_one_stays)
 // At 1.1 s, the last `vers` is too recent for a response, so the rival lives on.
 TEST(h1_vers_precedes_left_only_after_a_rival_was_stopped, .loops = 2)
 {
-    listening();
+    given_listening();
     at(s, _i == 0 ? 1.1 : 3);
     hear_init(s, "m");
     forget(s);
@@ -894,10 +914,10 @@ TEST(h1_vers_precedes_left_only_after_a_rival_was_stopped, .loops = 2)
     ck_assert_ptr_nonnull(strstr(sent, "left"));
 }
 
-TEST(j5_only_one_init_can_be_the_echo)
+TEST(j5_only_the_first_init_under_own_name_counts_as_an_echo)
 {
     script_config(s)->echoes = true;
-    listening();
+    given_listening();
     at(s, 3);
     forget(s);
     hear_init(s, "m");
@@ -908,9 +928,9 @@ TEST(j5_only_one_init_can_be_the_echo)
               "3.000 > vers\n");
 }
 
-TEST(j5_the_established_one_answers_at_most_once_a_gap)
+TEST(j5_older_process_responds_at_most_once_in_a_gap)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_init(s, "m");
     at(s, 8.4);
     hear_vers(s, "m", 5);
@@ -926,23 +946,23 @@ TEST(j5_the_established_one_answers_at_most_once_a_gap)
               "8.500 > vers\n");
 }
 
-TEST(j5_a_disabled_node_says_nothing)
+TEST(j5_disabled_node_does_not_respond_to_its_own_name)
 {
     script_config(s)->enabled = false;
-    listening();
+    given_listening();
     at(s, 3);
     hear_init(s, "m");
     expect(s, "3.000 ! from another node of this node's name\n"
               "3.000   J5: m\n");
 }
 
-// --- J5: both established ----------------------------------------------------------------------
+// --- J5: both processes take turns --------------------------------------------------------------
 
-CASE("J5: both established");
+CASE("J5: both processes take turns");
 
-TEST(j5_a_beacon_of_my_name_ends_the_tag_and_i_say_who_i_am)
+TEST(j5_beacon_under_own_name_ends_the_hold_and_causes_a_vers)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_ping(s, 0, "m b");
     expect(s, "7.000 ! from another node of this node's name\n"
               "7.000 detag by m\n"
@@ -950,9 +970,9 @@ TEST(j5_a_beacon_of_my_name_ends_the_tag_and_i_say_who_i_am)
               "7.000 > vers\n");
 }
 
-TEST(j5_a_beacon_of_my_name_ends_a_pending_turn_unheard)
+TEST(j5_beacon_under_own_name_cancels_a_pending_turn)
 {
-    listening();
+    given_listening();
     at(s, 5);
     hear_ping(s, 0, "m b");
     forget(s);
@@ -960,9 +980,9 @@ TEST(j5_a_beacon_of_my_name_ends_a_pending_turn_unheard)
     expect(s, "");
 }
 
-TEST(j5_is_silent_for_two_gap_after_a_beacon_of_its_name)
+TEST(j5_node_sends_no_beacon_for_two_gaps_after_one_under_its_name)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     at(s, 12);
     hear_ping(s, 0, "m b");
     forget(s);
@@ -971,16 +991,16 @@ TEST(j5_is_silent_for_two_gap_after_a_beacon_of_its_name)
 }
 
 static const struct {
-    uint64_t nonce; // of the other; mine is 1000
+    uint64_t nonce; // the other process's; m's is 1000
     const char *end;
 } nonces[] = {
     {999, "8.000 ! from another node of this node's name\n8.000 name-taken\n"},
     {1001, "8.000 ! from another node of this node's name\n8.000   J5: m\n"},
 };
 
-TEST(j5_of_two_established_the_higher_nonce_stops, .loops = COUNT(nonces))
+TEST(j5_process_with_the_higher_nonce_stops_if_both_take_turns, .loops = COUNT(nonces))
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_ping(s, 0, "m b");
     at(s, 8);
     forget(s);
@@ -988,22 +1008,22 @@ TEST(j5_of_two_established_the_higher_nonce_stops, .loops = COUNT(nonces))
     expect(s, nonces[_i].end);
 }
 
-TEST(j5_a_name_counts_as_shared_for_two_longest_slots)
+TEST(j5_lower_nonce_stops_the_node_within_two_periods_of_the_rivals_beacon)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_ping(s, 0, "m b");
     at(s, 34.4);
     forget(s);
-    at(s, 34.49); // 7 + 2 * (10 + 2.5 * 1.5) = 34.5
+    at(s, 34.49); // a period is cycle + 2.5 gap, so two end at 34.5 s
     hear_vers(s, "m", 5);
     expect(s, "34.490 ! from another node of this node's name\n"
               "34.490 untag stop\n"
               "34.490 name-taken\n");
 }
 
-TEST(j5_later_a_lower_nonce_alone_stops_nobody)
+TEST(j5_lower_nonce_does_not_stop_the_node_after_two_periods)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_ping(s, 0, "m b");
     at(s, 34.5);
     forget(s);
@@ -1013,9 +1033,9 @@ TEST(j5_later_a_lower_nonce_alone_stops_nobody)
               "34.500 > vers\n");
 }
 
-TEST(j5_one_that_stopped_is_silent_for_good)
+TEST(j5_stopped_node_ignores_all_further_input)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_ping(s, 0, "m b");
     hear_vers(s, "m", 5);
     forget(s);
@@ -1034,10 +1054,12 @@ TEST(j5_one_that_stopped_is_silent_for_good)
 
 CASE("J5: echoes");
 
+// m has sent a beacon at 4.75 s, and one under its name arrives at `at`. `echoes` is whether the
+// transport returns a node's own messages.
 static const struct {
     bool echoes;
     double at;
-    const char *history, *drop;
+    const char *history, *first_line;
 } echoes[] = {
     {true, 9.24, "m", ""},                                                  // within 3 gap
     {true, 9.25, "m", "9.250 ! from another node of this node's name\n"},   // too late
@@ -1047,20 +1069,21 @@ static const struct {
     {false, 8.00, "m b", "8.000 ! from another node of this node's name\n"},
 };
 
-TEST(j5_a_known_beacon_in_time_is_my_own_echo, .loops = COUNT(echoes))
+TEST(j5_equal_beacon_within_three_gaps_is_not_taken_for_a_rival, .loops = COUNT(echoes))
 {
     script_config(s)->echoes = echoes[_i].echoes;
-    alone_and_tagged();
+    given_alone_and_holding();
     at(s, echoes[_i].at);
     hear_ping(s, 0, echoes[_i].history);
     const char *text = transcript(s);
-    ck_assert_msg(strncmp(text, echoes[_i].drop, strlen(echoes[_i].drop)) == 0, "%s", text);
-    ck_assert_int_eq(*text == '\0', *echoes[_i].drop == '\0');
+    ck_assert_msg(strncmp(text, echoes[_i].first_line, strlen(echoes[_i].first_line)) == 0, "%s",
+                  text);
+    ck_assert_int_eq(*text == '\0', *echoes[_i].first_line == '\0');
 }
 
-TEST(j5_duplicates_of_own_packets_do_not_end_the_tag)
+TEST(j5_duplicates_of_own_packets_do_not_end_the_hold)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     for (int i = 0; i < 2; i++) {
         hear_ping(s, 0, "m");
         hear_vers(s, "m", 1000);
@@ -1071,7 +1094,7 @@ TEST(j5_duplicates_of_own_packets_do_not_end_the_tag)
 
 TEST(j5_the_nonce_decides_between_processes_with_equal_beacons, .loops = COUNT(nonces))
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_ping(s, 0, "m");
     hear_vers(s, "m", nonces[_i].nonce);
     ck_assert_int_eq(strstr(transcript(s), "name-taken") != NULL, nonces[_i].nonce < 1000);
@@ -1079,23 +1102,23 @@ TEST(j5_the_nonce_decides_between_processes_with_equal_beacons, .loops = COUNT(n
 
 TEST(j5_a_duplicate_does_not_let_a_newcomer_take_the_name)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_ping(s, 0, "m");
     hear_init(s, "m");
     hear_vers(s, "m", 5);
     ck_assert(strstr(transcript(s), "name-taken") == NULL);
 }
 
-TEST(j5_a_hist_that_speaks_for_me_is_no_rival)
+TEST(j5_hist_with_own_name_as_head_is_no_sign_of_a_rival)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_hist(s, 0, "m b");
     expect(s, "");
 }
 
-TEST(j5_a_hist_that_speaks_for_me_gives_me_my_ring_back)
+TEST(j5_newcomer_adopts_a_hist_with_its_own_name_as_head)
 {
-    listening();
+    given_listening();
     hear_hist(s, 0, "m b");
     expect(s, "1.000   J1: m\n");
 }
