@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
-// The ring by itself: turns and what they drop (F1), filling up (F2), cutting short. A ring is
-// written as letters, newest first.
+// Tests the ring, a node's own list of the latest beacon senders, without an engine: looking nodes
+// up, moving a sender to the front (F1), filling a ring up from another (F3), and truncating it.
+// The labels are rules of doc/protocol/beacons.md. A ring is written as one letter for each node,
+// newest first.
 
 #include "core/base/ring.h"
 #include "harness/test.h"
@@ -26,11 +28,11 @@ static const char *letters_of(const struct ring *ring)
     return letters;
 }
 
-// --- Places ------------------------------------------------------------------------------------
+// --- Looking nodes up ---------------------------------------------------------------------------
 
 CASE("ring");
 
-TEST(beyond_the_end_nobody_stands)
+TEST(position_beyond_the_end_has_no_node)
 {
     struct ring ring = ring_of("abc");
     ck_assert_uint_eq(ring_at(&ring, 0), 'a');
@@ -40,7 +42,7 @@ TEST(beyond_the_end_nobody_stands)
     ck_assert_uint_eq(ring_at(&ring, RING_MAX), NODE_ABSENT);
 }
 
-TEST(a_node_is_found_at_its_place_or_not_at_all)
+TEST(find_returns_the_position_of_a_node_or_minus_one)
 {
     struct ring ring = ring_of("abc");
     ck_assert_int_eq(ring_find(&ring, 'a'), 0);
@@ -50,23 +52,24 @@ TEST(a_node_is_found_at_its_place_or_not_at_all)
     ck_assert_int_eq(ring_find(&ring, 'c'), -1);
 }
 
-// --- F1: turns ---------------------------------------------------------------------------------
+// --- F1: moving a sender to the front -----------------------------------------------------------
 
+// The ring has room for five nodes.
 static const struct {
     const char *ring;
     char sender;
-    const char *becomes;
+    const char *expected;
 } turns[] = {
-    // not on the ring: all move back, and the last one falls off when it is full
+    // A new sender pushes the others back, and a full ring drops its last node.
     {"", 'x', "x"},
     {"a", 'x', "xa"},
     {"abcd", 'x', "xabcd"},
     {"abcde", 'x', "xabcd"},
-    // the last one moves to the front, and nobody is dropped
+    // The last node moves to the front, and no node is dropped.
     {"a", 'a', "a"},
     {"ab", 'b', "ba"},
     {"abcde", 'e', "eabcd"},
-    // from anywhere else, it takes one more from the end with it
+    // If any other node sends, the last node has missed its turn and is dropped.
     {"abcde", 'd', "dabc"},
     {"abcde", 'b', "bacd"},
     {"abc", 'a', "ab"},
@@ -77,7 +80,7 @@ TEST(f1_a_turn_moves_the_sender_to_the_front, .loops = COUNT(turns))
 {
     struct ring ring = ring_of(turns[_i].ring);
     ring_move_to_front(&ring, (node_id)turns[_i].sender, 5);
-    ck_assert_str_eq(letters_of(&ring), turns[_i].becomes);
+    ck_assert_str_eq(letters_of(&ring), turns[_i].expected);
 }
 
 TEST(f1_a_ring_longer_than_its_size_is_cut)
@@ -87,7 +90,7 @@ TEST(f1_a_ring_longer_than_its_size_is_cut)
     ck_assert_str_eq(letters_of(&ring), "xab");
 }
 
-TEST(f1_nodes_that_are_gone_fade_out)
+TEST(f1_silent_nodes_drop_out_of_the_ring)
 {
     struct ring ring = ring_of("abcde"); // c, d and e are gone
     ring_move_to_front(&ring, 'b', 5);
@@ -107,11 +110,11 @@ static struct ring longest_ring(void)
     return ring;
 }
 
-TEST(f1_the_longest_ring_drops_its_last_for_a_newcomer)
+TEST(f1_ring_of_the_maximum_size_drops_its_last_node_for_a_newcomer)
 {
     struct {
         struct ring ring;
-        node_id behind;
+        node_id guard;
     } longest = {longest_ring(), 77};
     ring_move_to_front(&longest.ring, 1000, RING_MAX);
     ck_assert_uint_eq(longest.ring.count, RING_MAX);
@@ -119,10 +122,10 @@ TEST(f1_the_longest_ring_drops_its_last_for_a_newcomer)
     for (uint32_t i = 1; i < RING_MAX; i++) {
         ck_assert_uint_eq(longest.ring.ids[i], i - 1);
     }
-    ck_assert_uint_eq(longest.behind, 77); // untouched
+    ck_assert_uint_eq(longest.guard, 77); // nothing was written past the ring
 }
 
-TEST(f1_the_last_of_the_longest_ring_drops_nobody)
+TEST(f1_ring_of_the_maximum_size_drops_nobody_when_its_last_node_sends)
 {
     struct ring ring = longest_ring();
     ring_move_to_front(&ring, RING_MAX - 1, RING_MAX);
@@ -131,24 +134,24 @@ TEST(f1_the_last_of_the_longest_ring_drops_nobody)
     ck_assert_uint_eq(ring.ids[RING_MAX - 1], RING_MAX - 2);
 }
 
-// --- Filling up, cutting short -------------------------------------------------------------------
+// --- Filling up and truncating ------------------------------------------------------------------
 
 static const struct {
     const char *ring, *rest;
     uint32_t size;
-    const char *becomes;
+    const char *expected;
 } fills[] = {
-    {"ab", "cd", 5, "abcd"},   // in order
-    {"ab", "bca", 5, "abc"},   // but for those that are on it
-    {"ab", "cdef", 4, "abcd"}, // while there is room
+    {"ab", "cd", 5, "abcd"},   // the nodes keep their order
+    {"ab", "bca", 5, "abc"},   // no node is added twice
+    {"ab", "cdef", 4, "abcd"}, // filling stops at `size`
     {"ab", "cd", 2, "ab"},     {"", "ab", 5, "ab"}, {"ab", "", 5, "ab"},
 };
 
-TEST(f2_a_ring_is_filled_up_with_the_rest_of_another, .loops = COUNT(fills))
+TEST(f3_ring_is_filled_up_with_the_other_nodes_of_another_ring, .loops = COUNT(fills))
 {
     struct ring ring = ring_of(fills[_i].ring), rest = ring_of(fills[_i].rest);
     ring_fill(&ring, &rest, fills[_i].size);
-    ck_assert_str_eq(letters_of(&ring), fills[_i].becomes);
+    ck_assert_str_eq(letters_of(&ring), fills[_i].expected);
 }
 
 TEST(a_ring_is_cut_from_its_end_only_when_too_long)
