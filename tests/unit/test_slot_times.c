@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// How long a node waits after a beacon (D1): the table of the paper as numbers, d in gaps after
-// the end of the cycle.
+// Tests the functions that compute how long a node waits after the head's beacon before it sends
+// its own. The head is the sender of the latest beacon. The expected times are those of the table
+// in rule D1 of doc/protocol/beacons.md. A delay `d` stands for cycle + d gap.
 
 #include "core/election/slot_times.h"
 #include "harness/test.h"
@@ -9,21 +10,21 @@
 
 enum { S = 1000000000 };
 
-// With a gap of 2 s: d of a delay.
+// The cycle is 10 s and the gap 2 s, so one cycle is 5 gap.
 static const struct params params = {.cycle_ns = 10 * NS_PER_S, .gap_ns = 2 * NS_PER_S};
 
-#define ck_d(delay_ns, d) ck_assert_int_eq(delay_ns, 10 * NS_PER_S + (int64_t)((d)*2 * S))
+#define ck_delay(delay_ns, d) ck_assert_int_eq(delay_ns, 10 * NS_PER_S + (int64_t)((d)*2 * S))
 
-// --- The line ----------------------------------------------------------------------------------
+// --- Nodes in the schedule ----------------------------------------------------------------------
 
-CASE("The line");
+CASE("Nodes in the schedule");
 
 static const struct {
     uint32_t position;
     bool head_yields, python_in_order;
     double d;
-} places[] = {
-    // all ours
+} positions[] = {
+    // All nodes run actord.
     {0, true, false, -1},
     {1, true, false, 1.5},
     {2, true, false, 2},
@@ -31,34 +32,34 @@ static const struct {
     {4, true, false, 2.35},
     {5, true, false, 2.35},
     {UINT32_MAX, true, false, 2.35},
-    // a Python node leads: it ends its tag late
+    // The head is a Python node, which holds its turn longer.
     {0, false, true, 0},
     {1, false, true, 2},
     {2, false, true, 2.2},
     {3, false, true, 2.3},
     {4, false, true, 2.35},
     {63, false, true, 2.35},
-    // one of ours leads, and a Python node is in the line
+    // The head runs actord, and a Python node is in the schedule.
     {0, true, true, -1},
     {1, true, true, 2},
-    // each of the two has its own effect
+    // The kind of head affects only position 0.
     {0, false, false, 0},
     {1, false, false, 1.5},
 };
 
-TEST(d1_the_line, .loops = COUNT(places))
+TEST(d1_each_position_has_its_delay, .loops = COUNT(positions))
 {
-    struct slot_position line = {places[_i].position, places[_i].head_yields,
-                                 places[_i].python_in_order};
-    ck_d(slot_times_scheduled_ns(&params, &line), places[_i].d);
+    struct slot_position order = {positions[_i].position, positions[_i].head_yields,
+                                  positions[_i].python_in_order};
+    ck_delay(slot_times_scheduled_ns(&params, &order), positions[_i].d);
 }
 
-TEST(d1_no_rounding_piles_up)
+TEST(d1_delay_is_exact_to_the_nanosecond)
 {
     struct params odd = {.cycle_ns = 1000000007, .gap_ns = 100000999};
-    struct slot_position line = {.position = 1};
-    ck_assert_int_eq(slot_times_scheduled_ns(&odd, &line), 1000000007 + 150001498); // 1.5 gap
-    ck_assert_int_eq(slot_times_head_ns(&odd), 1000000007 + 270002697);             // 2.7 gap
+    struct slot_position order = {.position = 1};
+    ck_assert_int_eq(slot_times_scheduled_ns(&odd, &order), 1000000007 + 150001498); // 1.5 gap
+    ck_assert_int_eq(slot_times_head_ns(&odd), 1000000007 + 270002697);              // 2.7 gap
 }
 
 TEST(d1_the_longest_gap_does_not_overflow)
@@ -67,43 +68,43 @@ TEST(d1_the_longest_gap_does_not_overflow)
     ck_assert_int_eq(slot_times_head_ns(&longest), (86400 + 9720) * NS_PER_S);
 }
 
-// --- The others --------------------------------------------------------------------------------
+// --- Other delays -------------------------------------------------------------------------------
 
-CASE("The others");
+CASE("Other delays");
 
-TEST(d1_the_last_resort)
+TEST(d1_unscheduled_node_waits_an_extra_cycle_if_the_ring_is_alive)
 {
-    ck_d(slot_times_unscheduled_ns(&params, 0, false), 2.4);
-    ck_d(slot_times_unscheduled_ns(&params, 0, true), 2.4 + 5); // and one cycle
+    ck_delay(slot_times_unscheduled_ns(&params, 0, false), 2.4);
+    ck_delay(slot_times_unscheduled_ns(&params, 0, true), 2.4 + 5); // one more cycle
 }
 
-TEST(d1_the_sender_of_the_last_beacon)
+TEST(d1_head_waits_a_cycle_and_2_7_gaps)
 {
-    ck_d(slot_times_head_ns(&params), 2.7);
+    ck_delay(slot_times_head_ns(&params), 2.7);
 }
 
-TEST(d1_not_ready)
+TEST(d1_node_that_is_not_ready_waits_4_6_gaps_longer)
 {
-    ck_d(slot_times_not_ready_ns(&params, slot_times_head_ns(&params)), 2.7 + 4.6);
+    ck_delay(slot_times_not_ready_ns(&params, slot_times_head_ns(&params)), 2.7 + 4.6);
 }
 
-TEST(e1_a_turn_is_late_between_the_times_of_places_0_and_1)
+TEST(e1_limit_for_a_missed_turn_is_later_after_a_python_head)
 {
-    ck_d(slot_times_missed_turn_ns(&params, true), 0.25);
-    ck_d(slot_times_missed_turn_ns(&params, false), 1);
+    ck_delay(slot_times_missed_turn_ns(&params, true), 0.25);
+    ck_delay(slot_times_missed_turn_ns(&params, false), 1);
 }
 
-TEST(d2_a_renewal_stands_two_slacks_before_the_tag_ends)
+TEST(d2_renewal_is_sent_two_slacks_before_the_regular_time)
 {
-    // -1, and slack = gap/20 + cycle/1000 = 0.11 s
+    // The regular time is cycle - gap, and slack = gap/20 + cycle/1000 = 0.11 s.
     ck_assert_int_eq(slot_times_renewal_ns(&params), 8 * NS_PER_S - 220000000);
 }
 
-// --- Spread ------------------------------------------------------------------------------------
+// --- Spreading the unscheduled nodes ------------------------------------------------------------
 
-CASE("Spread");
+CASE("Spreading the unscheduled nodes");
 
-static int64_t last_resort(uint64_t spread)
+static int64_t unscheduled_delay(uint64_t spread)
 {
     return slot_times_unscheduled_ns(&params, spread, false);
 }
@@ -112,10 +113,10 @@ static const struct {
     int64_t (*delay)(uint64_t spread);
     int64_t from_ns, to_ns;
 } spreads[] = {
-    {last_resort, 14800000000, 15200000000}, // d = 2.4 to 2.6
+    {unscheduled_delay, 14800000000, 15200000000}, // d = 2.4 to 2.6
 };
 
-TEST(d1_spread_evenly_and_not_over_its_bounds, .loops = COUNT(spreads))
+TEST(d1_spread_covers_its_range_and_stays_within_it, .loops = COUNT(spreads))
 {
     int64_t width_ns = spreads[_i].to_ns - spreads[_i].from_ns;
     ck_assert_int_eq(spreads[_i].delay(0), spreads[_i].from_ns);
@@ -126,20 +127,20 @@ TEST(d1_spread_evenly_and_not_over_its_bounds, .loops = COUNT(spreads))
     ck_assert_int_le(spreads[_i].delay(UINT64_MAX), spreads[_i].to_ns);
 }
 
-// --- What follows from the table ---------------------------------------------------------------
+// --- Properties of the table --------------------------------------------------------------------
 
-CASE("What follows from the table");
+CASE("Properties of the table");
 
-TEST(d1_whoever_stands_further_back_waits_longer, .loops = 4)
+TEST(d1_each_later_position_waits_longer, .loops = 4)
 {
-    struct slot_position line = {.head_yields = _i & 1, .python_in_order = _i & 2};
-    int64_t before_ns = 0;
-    for (line.position = 0; line.position < 5; line.position++) {
-        int64_t delay_ns = slot_times_scheduled_ns(&params, &line);
-        ck_assert_int_gt(delay_ns, before_ns);
-        before_ns = delay_ns;
+    struct slot_position order = {.head_yields = _i & 1, .python_in_order = _i & 2};
+    int64_t previous_ns = 0;
+    for (order.position = 0; order.position < 5; order.position++) {
+        int64_t delay_ns = slot_times_scheduled_ns(&params, &order);
+        ck_assert_int_gt(delay_ns, previous_ns);
+        previous_ns = delay_ns;
     }
-    ck_assert_int_gt(slot_times_unscheduled_ns(&params, 0, false), before_ns);
+    ck_assert_int_gt(slot_times_unscheduled_ns(&params, 0, false), previous_ns);
     ck_assert_int_gt(slot_times_head_ns(&params),
                      slot_times_unscheduled_ns(&params, 400000000, false));
     struct slot_position first = {.position = 0};
@@ -147,12 +148,13 @@ TEST(d1_whoever_stands_further_back_waits_longer, .loops = 4)
                      slot_times_unscheduled_ns(&params, 400000000, false) + 2 * params.gap_ns);
 }
 
-// The head's beacon and that of the next may each come a gap earlier or later than another's.
-TEST(e1_no_latency_makes_a_turn_of_place_0_late_or_one_of_place_1_early, .loops = 2)
+// Network latency can make the time between two beacons seem up to a gap shorter or longer. The
+// limit for a missed turn must still separate position 0 from position 1.
+TEST(e1_limit_for_a_missed_turn_separates_positions_0_and_1_at_any_latency, .loops = 2)
 {
-    struct slot_position line = {.position = 0, .head_yields = _i > 0, .python_in_order = _i == 0};
-    int64_t silence_ns = slot_times_missed_turn_ns(&params, line.head_yields);
-    ck_assert_int_le(slot_times_scheduled_ns(&params, &line) + params.gap_ns, silence_ns);
-    line.position = 1;
-    ck_assert_int_ge(slot_times_scheduled_ns(&params, &line) - params.gap_ns, silence_ns);
+    struct slot_position order = {.position = 0, .head_yields = _i > 0, .python_in_order = _i == 0};
+    int64_t miss_limit_ns = slot_times_missed_turn_ns(&params, order.head_yields);
+    ck_assert_int_le(slot_times_scheduled_ns(&params, &order) + params.gap_ns, miss_limit_ns);
+    order.position = 1;
+    ck_assert_int_ge(slot_times_scheduled_ns(&params, &order) - params.gap_ns, miss_limit_ns);
 }
