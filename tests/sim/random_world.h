@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: MIT
-// A world drawn by lot: its parameters, its nodes, and what happens to them, all from one seed.
+// Random worlds for swarm.c. A recipe describes one world: its parameters, its nodes, and the
+// steps, each of which applies an action at some time. recipe_draw() derives all that from a seed,
+// within the limits of a fault profile. Names such as H1 and I17 are rules and invariants of
+// doc/protocol.
 #ifndef TESTS_RANDOM_WORLD_H
 #define TESTS_RANDOM_WORLD_H
 
@@ -7,63 +10,67 @@
 
 #include <stdio.h>
 
-enum { LOT_NODES_MAX = 12, LOT_DEEDS_MAX = 36, HOLDER = -1 };
+enum { RECIPE_NODES_MAX = 12, RECIPE_STEPS_MAX = 36, HOLDER = -1 };
 
-enum deed {
-    DEED_START,
-    DEED_KILL,
-    DEED_FREEZE,
-    DEED_THAW,
-    DEED_VALUE,
-    DEED_DISABLE,
-    DEED_ENABLE,
-    DEED_CUT,
-    DEED_BACK,
-    DEED_BROKER_DIES, // every link goes down
-    DEED_BROKER_BACK,
-    DEED_SPLIT,
-    DEED_HEAL,
-    DEED_STOP, // these are drawn where there are hints
-    DEED_GIVE,
-    DEED_LIE, // a hint that is false
-    DEED_DEAF,
-    DEED_HEARS,
-    DEED_PART, // the channel of views is in two parts
-    DEED_JOIN,
-    DEED_UNHEARD, // the messages of the steady leader, or else of the node, are lost
-    DEED_HEARD,   // no node's messages are lost any more
-    DEEDS
+enum action {
+    ACTION_START,
+    ACTION_KILL,
+    ACTION_FREEZE,
+    ACTION_THAW,
+    ACTION_VALUE,
+    ACTION_DISABLE,
+    ACTION_ENABLE,
+    ACTION_CUT,
+    ACTION_RECONNECT,
+    ACTION_BROKER_DIES, // every link goes down
+    ACTION_BROKER_BACK,
+    ACTION_SPLIT,
+    ACTION_HEAL,
+    ACTION_STOP, // this and later actions are drawn only if the profile has one of them
+    ACTION_HAND_OVER,
+    ACTION_FALSE_GONE, // a false presence notification reports the node as gone
+    ACTION_SEND_ONLY,
+    ACTION_RECEIVE_AGAIN,
+    ACTION_SPLIT_VIEWS, // only the channel for member lists and leases is partitioned
+    ACTION_HEAL_VIEWS,
+    ACTION_RECEIVE_ONLY, // the messages of the steady leader, or else of the node, are lost
+    ACTION_SEND_AGAIN,   // no node's messages are lost any more
+    ACTIONS
 };
 
-#define DEED_BIT(deed) (1u << (deed))
+#define ACTION_BIT(action) (1u << (action))
 
-struct act {
+struct step {
     int64_t at_ns;
-    enum deed deed;
-    int node;        // HOLDER: whoever holds at that time
-    int64_t away_ns; // KILL, STOP: announced just before; 0: not
-    int value; // VALUE; SPLIT, PART: a bit for each node that is moved; GIVE: to whom; LIE: who
-               // hears it
+    enum action action;
+    int node;        // HOLDER: the turn holder at that time
+    int64_t away_ns; // KILL, STOP: an absence that the node declares first; 0: none
+    // VALUE: the new value. SPLIT, SPLIT_VIEWS: a bit for each moved node. HAND_OVER: the
+    // successor. FALSE_GONE: a bit for each notified node. RECEIVE_ONLY: above 0, aim at the steady
+    // leader.
+    int value;
 };
 
-// A kind of random worlds: what may be drawn for a lot.
-struct climate {
+// A fault profile, which limits what a recipe may contain. Command lines call it a climate.
+struct profile {
     const char *name;
-    unsigned deeds;
+    // An ACTION_BIT() for each allowed action.
+    unsigned actions;
     bool leases;
     bool long_cycles; // 500 to 3,000 gap
-    bool bursts;      // much happens within a gap, and to the same node: words overtake each other
-    bool aimed;       // little happens, and mostly to whoever holds, in a group that is steady
-    bool versions;    // some nodes begin with other parameters
-    bool clocks;      // crystals of ordinary boards; timers in time; nothing happens for long
-    bool crowded;     // 40 to 150 more nodes start at once, at a broker that takes its time
-    bool lossy;       // losses, copies, and latencies up to 3 gap
-    unsigned waived;  // promises that are not made there, a bit for each
-    int tolerated_overlap_turns; // I17: so long two may be steady leaders there
-    enum { HINTS_NONE, HINTS_PROMPT, HINTS_BAD, HINTS_FALSE } hints; // BAD: late, or lost
+    bool bursts;      // many actions hit one node within a gap, so its messages are reordered
+    bool aimed;       // few actions, mostly on the turn holder of a stable group
+    bool versions;    // some nodes start with other parameters
+    bool clocks;      // ordinary clock drift, punctual timers, and a long run without faults
+    bool crowded;     // 40 to 150 further nodes start at once on a slow broker
+    bool lossy;       // lost and duplicated packets, and latencies of up to 3 gaps
+    unsigned waived;  // a bit for each invariant that is not checked
+    int tolerated_overlap_turns; // I17: for how many cycles two steady leaders may overlap
+    // The presence notifications: none, prompt, late or lost (BAD), or sometimes false.
+    enum { HINTS_NONE, HINTS_PROMPT, HINTS_BAD, HINTS_FALSE } hints;
 };
 
-struct lot {
+struct recipe {
     uint64_t seed;
     struct params params;
     struct latency latency;
@@ -73,43 +80,46 @@ struct lot {
     int64_t steady_lease_ns; // L1; 0: the shortest
     struct presence_model hints;
     enum takeover takeover;
-    struct params other;         // of those that begin with others than `params`
-    unsigned others;             // a bit for each of them
-    unsigned waived;             // of the climate,
-    int tolerated_overlap_turns; // as well
-    int after_cycles;            // so long it lasts when all has been done
-    int nodes, acts;
-    int crowd;                 // so many more, to which nothing is done
-    int64_t broker_ns;         // of each message; 0: it takes no time
-    int values[LOT_NODES_MAX]; // below 0: none
-    struct preference preferences[LOT_NODES_MAX];
+    struct params other;         // the second set of parameters
+    unsigned others;             // a bit for each node that starts with `other`
+    unsigned waived;             // copied from the profile
+    int tolerated_overlap_turns; // copied from the profile
+    int after_cycles;            // how long the run continues after the last step
+    int nodes, step_count;
+    int crowd;                    // the number of further nodes, which no step affects
+    int64_t broker_ns;            // the broker's time for each message; 0: none
+    int values[RECIPE_NODES_MAX]; // negative: the node has no value
+    struct preference preferences[RECIPE_NODES_MAX];
     int64_t drain_ns;
     struct drain_model work;
-    struct act act[LOT_DEEDS_MAX];
+    struct step step[RECIPE_STEPS_MAX];
 };
 
-// Returns the longer of all times, and the larger ring, that will be in use.
-struct params lot_params_max(const struct lot *lot);
+// Returns the longest cycle and gap, and the largest ring, that any node uses.
+struct params recipe_params_max(const struct recipe *recipe);
 
-// Acts are in the order of time. Some may be impossible when their time has come.
-void lot_draw(struct lot *lot, const struct climate *climate, uint64_t seed);
+// Draws a recipe, with its steps in the order of time. A step may be impossible when its time
+// comes.
+void recipe_draw(struct recipe *recipe, const struct profile *profile, uint64_t seed);
 
-// The state of the nodes and of the network while acts are carried out.
-struct lot_state {
-    bool up[LOT_NODES_MAX], frozen[LOT_NODES_MAX], disabled[LOT_NODES_MAX], cut[LOT_NODES_MAX];
-    bool deaf[LOT_NODES_MAX];
-    bool apart, brokerless, parted;
+// The state of the nodes and of the network while the steps are applied.
+struct recipe_state {
+    bool up[RECIPE_NODES_MAX], frozen[RECIPE_NODES_MAX], disabled[RECIPE_NODES_MAX],
+        cut[RECIPE_NODES_MAX];
+    bool send_only[RECIPE_NODES_MAX];
+    bool partitioned, brokerless, views_split;
 };
 
-// Adds the nodes, not running yet.
-void lot_populate(const struct lot *lot, struct world *world);
-// Nothing when it is impossible.
-void lot_act(const struct lot *lot, struct lot_state *state, const struct act *act,
-             struct world *world);
-// Everything that was done to nodes is over, but for their deaths, and that they are deaf.
-void lot_mend(const struct lot *lot, struct lot_state *state, struct world *world);
+// Adds the nodes to the world. Only those of the crowd are started.
+void recipe_add_nodes(const struct recipe *recipe, struct world *world);
+// Applies a step, unless it is impossible in this state.
+void recipe_apply(const struct recipe *recipe, struct recipe_state *state, const struct step *step,
+                  struct world *world);
+// Ends all freezes, cuts, broker outages, partitions and losses of a node's messages. Nodes that
+// are dead, disabled or send-only stay so.
+void recipe_repair(const struct recipe *recipe, struct recipe_state *state, struct world *world);
 
-// As the lines of a scenario, more or less.
-void lot_tell(const struct lot *lot, FILE *out);
+// Prints the recipe, in a form similar to a scenario file.
+void recipe_print(const struct recipe *recipe, FILE *out);
 
 #endif
