@@ -922,7 +922,7 @@ static void i10_index_is_shared_long_after_a_partition_heals(bool broken)
 
 static void i12_node_gets_no_index_in_time(bool broken)
 {
-    rules.waived = 1u << INVARIANT_I19; // nobody claims the steady role in this play
+    rules.waived = 1u << INVARIANT_I19; // nobody claims the steady role in this scenario
     begin_roster();
     settled(0, 1);
     if (!broken) {
@@ -973,7 +973,7 @@ static void i13_index_1_moves_to_a_node_of_equal_preference(bool broken)
 
 static void i13_node_with_never_keeps_index_1(bool broken)
 {
-    rules.waived = 1u << INVARIANT_I19; // nobody claims the steady role in this play
+    rules.waived = 1u << INVARIANT_I19; // nobody claims the steady role in this scenario
     begin_roster();
     world_set_preference(w, 0, (struct preference){.never = broken});
     settled(0, 1);
