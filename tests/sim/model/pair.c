@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: MIT
 //
-// Checks that two nodes that hear each other are never both tagged, in all states that the two, A
-// and B, can reach in a world that does whatever the options allow. The world is all other nodes,
-// the transport and chance. A third node can only make one of the two yield or send it
-// information, and the world may do both at any time, so the pair stands for a group of any size.
+// A model checker for invariant I1: two connected nodes, A and B, never hold the turn at once. It
+// visits every state that they can reach under the faults that the options allow. The world stands
+// for all other nodes, the transport and chance. A third node can only make A or B yield, or send
+// it information, and the world may do both at any time. So the pair stands for a group of any
+// size.
+//
+// Names such as W1 and Y1 are rules of doc/protocol/beacons.md. A beacon's predecessor is the
+// second name in its history. A node is pending in the gap between its beacon and its turn. A
+// `hist` is a third node's report of the latest beacon, whose sender is the head. A node that takes
+// over early sends `follows` to end the head's turn. The output says "tagged" for holding the turn.
 //
 // Assumptions:
 // - Time advances in steps, at one rate for both nodes. Events of a step occur in any order.
@@ -28,10 +34,11 @@
 #include <string.h>
 #include <time.h>
 
-// --- What a run chooses ----------------------------------------------------------------------
+// --- The settings of a run -----------------------------------------------------------------------
 
-// Parts of rules that can be left out, to see that the check misses them. Each stands in the
-// function of its rule. `run` lists the settings in which each omission matters.
+// The parts of rules that --break can omit, to show that the search then finds a violation. Each is
+// used in the function of its rule. The script `run` lists the settings in which each omission
+// matters.
 enum part {
     NO_PART,
     W_CYCLE,
@@ -87,101 +94,105 @@ static const char *const part_names[PART_COUNT] = {
     [READ_FIRST] = "read-first",
 };
 
-// Times are in steps; an accident is what the world may do at any time.
+// Times are in steps. Each flag from `nulls` on allows an event that may happen at any time.
 static struct {
     unsigned gap, cycle;
-    unsigned listen;  // 0: 2.5 gap, rounded up
-    unsigned latency; // the longest; 0: a step below gap
-    unsigned values;  // beacons have one of so many, drawn anew for each
-    unsigned memory;  // in MB
-    unsigned nulls;   // beacons without a value
-    unsigned lies;    // a node holds that the other has gone, or cannot lead
-    unsigned yields;  // a node gives way to a third one
+    unsigned listen;        // the wait after a start; 0: 2.5 gaps, rounded up
+    unsigned latency;       // the longest latency; 0: one step less than the gap
+    unsigned values;        // the number of values, from which each beacon may take any
+    unsigned memory;        // in MB
+    unsigned nulls;         // beacons without a value
+    unsigned false_reports; // a node believes that the other is gone or not ready
+    unsigned yields;        // a node yields to a third node
     unsigned renewals;
-    unsigned hists; // somebody tells a node that the other is the head
+    unsigned hists; // a `hist` reports the other node as the head
     unsigned deaths;
     unsigned restarts;
     unsigned links; // a node's link goes down, and up again
     unsigned freezes;
     enum part broken;
-} chosen = {.gap = 2, .cycle = 6, .values = 2, .memory = 1000};
+} settings = {.gap = 2, .cycle = 6, .values = 2, .memory = 1000};
 
 static const struct {
     const char *name;
     unsigned *number;
     unsigned least, most;
 } numbers[] = {
-    {"--gap", &chosen.gap, 2, 4},        {"--cycle", &chosen.cycle, 6, 19},
-    {"--listen", &chosen.listen, 1, 15}, {"--latency", &chosen.latency, 1, 4},
-    {"--values", &chosen.values, 1, 2},  {"--memory", &chosen.memory, 1, 60000},
+    {"--gap", &settings.gap, 2, 4},        {"--cycle", &settings.cycle, 6, 19},
+    {"--listen", &settings.listen, 1, 15}, {"--latency", &settings.latency, 1, 4},
+    {"--values", &settings.values, 1, 2},  {"--memory", &settings.memory, 1, 60000},
 };
 
 static const struct {
     const char *name;
     unsigned *flag;
 } flags[] = {
-    {"--nulls", &chosen.nulls},       {"--lies", &chosen.lies},   {"--yields", &chosen.yields},
-    {"--renewals", &chosen.renewals}, {"--hists", &chosen.hists}, {"--deaths", &chosen.deaths},
-    {"--restarts", &chosen.restarts}, {"--links", &chosen.links}, {"--freezes", &chosen.freezes},
+    {"--nulls", &settings.nulls},       {"--lies", &settings.false_reports},
+    {"--yields", &settings.yields},     {"--renewals", &settings.renewals},
+    {"--hists", &settings.hists},       {"--deaths", &settings.deaths},
+    {"--restarts", &settings.restarts}, {"--links", &settings.links},
+    {"--freezes", &settings.freezes},
 };
 
 static bool is_broken(enum part part)
 {
-    return chosen.broken == part;
+    return settings.broken == part;
 }
 
 // --- A state ---------------------------------------------------------------------------------
 
 enum life { AWAY, CUT, AWAKE, ASLEEP };
-enum named { NOBODY, THIRD, OTHER, NAMED_COUNT }; // whom a beacon names before its sender
+enum named { NOBODY, THIRD, OTHER, NAMED_COUNT }; // a beacon's predecessor
 enum value { NO_BEACON, NULL_VALUE, LOW_VALUE, HIGH_VALUE, VALUE_COUNT };
 
-// A turn of a node: the beacon that it has sent, for as long as it may be tagged by it.
+// A beacon that a node has sent, for as long as the node may hold the turn through it.
 struct turn {
     uint8_t value;     // NO_BEACON: no turn
-    uint8_t alone;     // the beacon named nobody
-    uint8_t age;       // since it was sent
-    uint8_t pending;   // for so many steps more
-    uint8_t was_awake; // at cycle - 1.5 gap
+    uint8_t alone;     // the beacon had no predecessor
+    uint8_t age;       // steps since the beacon was sent
+    uint8_t pending;   // steps until the node holds the turn
+    uint8_t was_awake; // the node was awake at cycle - 1.5 gap
 };
 
-// One node, and what it has sent. Clocks stop where no rule looks at them any more.
+// One node, and its messages in transit. Each age stops growing at the last value that matters to a
+// rule, which keeps the number of states finite.
 struct side {
     uint8_t life; // AWAY: not started, or dead
     uint8_t was_started;
-    uint8_t came;     // since it started or its link came up, until it has listened
-    uint8_t has_ring; // and may name the other
-    uint8_t heard;    // since it read of the other's turn, until cycle - gap
-    uint8_t crossed;  // since it read the other's beacon, until 2.25 gap
-    uint8_t spoke;    // since its last beacon, until gap
+    uint8_t since_start;   // steps since it started or connected, up to `listen`
+    uint8_t has_ring;      // it may name the other as its predecessor
+    uint8_t since_learned; // steps since it learned of the other's turn, up to cycle - gap
+    uint8_t since_read;    // steps since it read the other's beacon, up to 2.25 gap
+    uint8_t since_sent;    // steps since its own last beacon, up to one gap
     struct turn turn;
-    struct turn before; // in a renewal, the turn that still runs
-    uint8_t sent_value; // the beacon that is under way, as old as `spoke`
+    struct turn previous; // in a renewal, the turn that still runs
+    uint8_t sent_value;   // of its beacon in transit, whose age is `since_sent`
     uint8_t sent_named;
-    uint8_t sent_word;   // that it follows the other before its time, as old as that beacon
-    uint8_t unread_word; // the same of the other, while this one sleeps
-    uint16_t unread;     // a set of beacons that wait for a sleeper: bits 1 << kind
+    uint8_t sent_follows;   // its `follows` is in transit, and as old as that beacon
+    uint8_t unread_follows; // the other's `follows` arrived while this node slept
+    uint16_t unread;        // the beacons that arrived while it slept, as bits 1 << kind
 };
 
 struct state {
     struct side of[2];
 };
 
-// Two beacons of a kind do the same to whoever reads both at one time.
+// Numbers the kinds of beacon. Reading two beacons of one kind at once has the effect of reading
+// one.
 static unsigned kind_of(unsigned value, unsigned named)
 {
     return (value - NULL_VALUE) * NAMED_COUNT + named;
 }
 
-static bool is_tagged_by(const struct turn *t)
+static bool holds_through(const struct turn *t)
 {
     bool can_lead = t->value > NULL_VALUE || (is_broken(NULL_TAG) && t->value == NULL_VALUE);
     return can_lead && t->pending == 0;
 }
 
-static bool is_tagged(const struct side *s)
+static bool is_holding(const struct side *s)
 {
-    return s->life == AWAKE && (is_tagged_by(&s->turn) || is_tagged_by(&s->before));
+    return s->life == AWAKE && (holds_through(&s->turn) || holds_through(&s->previous));
 }
 
 static bool is_pending(const struct side *s)
@@ -193,54 +204,60 @@ static const struct turn no_turn = {0};
 
 // --- The rules -------------------------------------------------------------------------------
 
-// A quarter is the least part of a gap that a rule speaks of.
+// Returns whether `steps` reach that many quarters of a gap, the smallest unit in the model's
+// rules.
 static bool is_over(unsigned steps, unsigned quarters)
 {
-    return 4 * steps >= quarters * chosen.gap;
+    return 4 * steps >= quarters * settings.gap;
 }
 
-// D1. Who names the other as its head sends no beacon before that one's turn is over.
+// W1: a node names the other as its predecessor only from cycle - gap after it learned of the
+// other's turn.
 static bool has_waited(const struct side *s)
 {
-    return s->heard >= chosen.cycle - chosen.gap || is_broken(W_CYCLE);
+    return s->since_learned >= settings.cycle - settings.gap || is_broken(W_CYCLE);
 }
 
-// H. But if it holds that the other has gone or cannot lead: not within a gap.
+// H2: a node that believes the other to be gone or not ready waits only one gap.
 static bool may_hand_over(const struct side *s)
 {
-    return chosen.lies && s->heard >= (is_broken(W_HEAD) ? chosen.gap / 2 : chosen.gap);
+    return settings.false_reports &&
+           s->since_learned >= (is_broken(W_HEAD) ? settings.gap / 2 : settings.gap);
 }
 
-// W. Who does not name the other waits until their beacons cannot have crossed any more.
-static bool is_uncrossed(const struct side *s)
+// W1: a node that does not name the other waits 2.25 gap after reading the other's beacon, so that
+// its own beacon cannot count as a collision.
+static bool is_past_collision(const struct side *s)
 {
-    return is_over(s->crossed, is_broken(W_OTHERS) ? 4 : 9);
+    return is_over(s->since_read, is_broken(W_OTHERS) ? 4 : 9);
 }
 
-// W. Nor within 2.5 gap of coming.
+// W1: a node listens for 2.5 gap after it has started or connected.
 static bool has_listened(const struct side *s)
 {
-    return s->came >= chosen.listen || is_broken(W_LISTEN);
+    return s->since_start >= settings.listen || is_broken(W_LISTEN);
 }
 
-// H. A node that follows the other before its time, since it holds that the other has gone, says so
-// with its beacon.
-static bool says_word(const struct side *s, enum named named)
+// W2: a node that takes over early, because it believes the other to be gone, sends `follows` with
+// its beacon.
+static bool sends_follows(const struct side *s, enum named named)
 {
     return named == OTHER && !has_waited(s) && !is_broken(H_SAID);
 }
 
-// H. Who is tagged and reads that its tag is over.
-static void read_word(struct side *s)
+// W2: a turn holder that reads `follows` ends its turn.
+static void read_follows(struct side *s)
 {
-    if (is_tagged_by(&s->turn) && !is_broken(H_HEARD)) {
+    if (holds_through(&s->turn) && !is_broken(H_HEARD)) {
         s->turn = no_turn;
     }
-    s->before = no_turn;
+    s->previous = no_turn;
 }
 
-// Y, the order of beacons: not alone before alone, then value, then name. A has the better name.
-static bool is_better(const struct turn *mine, bool is_mine_a, enum value value, enum named named)
+// P1, the ranking of beacons: one with a value wins, then one with a predecessor, then the higher
+// value, and then the name. The name of A ranks higher.
+static bool ranks_higher(const struct turn *mine, bool is_mine_a, enum value value,
+                         enum named named)
 {
     bool has_value = value > NULL_VALUE, alone = named == NOBODY;
     if (is_broken(A_ORDER)) {
@@ -258,23 +275,25 @@ static bool is_better(const struct turn *mine, bool is_mine_a, enum value value,
     return is_mine_a || is_broken(A_ORDER_TOTAL);
 }
 
-// Y (a). The two have crossed: t < x + 2.25 gap, and mine is the better one; but not if the other
-// names me as its predecessor and t >= x + cycle - gap, for then it is the next turn. (One that
-// comes before has said that it follows me, which has ended my tag already.)
+// Y1 (a): this node sent its beacon at x, and reads the other's at t. It wins the collision if t <
+// x + 2.25 gap and its own beacon ranks higher. (The rule has 2.125 gap, which leaves room for
+// clock drift.) A beacon that names this node at t >= x + cycle - gap is no collision, but the next
+// turn. An earlier one comes with `follows`, which ends this node's turn.
 static bool has_won(const struct turn *mine, bool is_mine_a, enum value value, enum named named)
 {
-    unsigned next = chosen.cycle - chosen.gap + is_broken(A_NAMED_LATE);
+    unsigned next = settings.cycle - settings.gap + is_broken(A_NAMED_LATE);
     bool follows_me = named == OTHER && mine->age >= next && !is_broken(A_NAMED);
     return !is_over(mine->age, is_broken(A_WINDOW) ? 12 : 9) && !follows_me &&
-           is_better(mine, is_mine_a, value, named);
+           ranks_higher(mine, is_mine_a, value, named);
 }
 
-// Y (b). The next turn: t >= x + cycle - gap, that turn of mine stands, the beacon names me before
-// itself, and I was awake at x + cycle - gap.
+// Y1 (b): the other's beacon is the regular next one. That requires that t >= x + cycle - gap, that
+// this node holds the turn, that the beacon names it, and that it was awake half a gap before that
+// limit.
 static bool is_next(const struct turn *mine, enum named named)
 {
     unsigned gaps = is_broken(B_TIME) ? 2 : 1;
-    return mine->age + gaps * chosen.gap >= chosen.cycle &&
+    return mine->age + gaps * settings.gap >= settings.cycle &&
            (mine->pending == 0 || is_broken(B_STANDS)) && (named == OTHER || is_broken(B_NAMED)) &&
            (mine->was_awake || is_broken(B_AWAKE) || is_broken(B_TIME));
 }
@@ -284,33 +303,33 @@ static bool may_keep(const struct turn *mine, bool is_mine_a, enum value value, 
     return has_won(mine, is_mine_a, value, named) || is_next(mine, named);
 }
 
-// Y. Who is pending or tagged by a beacon and reads a beacon of another gives way at once, but for
-// two cases. Who renews: by two, and keeps its tag only if it may by both.
+// Y1: a pending node or a turn holder that reads the other's beacon yields at once, except in cases
+// (a) and (b). A renewing node has two beacons, and goes on holding only if neither must yield.
 static void give_way(struct side *s, bool is_a, enum value value, enum named named)
 {
     bool keeps_turn = may_keep(&s->turn, is_a, value, named);
-    bool keeps_tag = may_keep(&s->before, is_a, value, named) || is_broken(Y_RENEWAL);
-    if (!keeps_tag || !keeps_turn) {
-        s->before = no_turn;
+    bool keeps_previous = may_keep(&s->previous, is_a, value, named) || is_broken(Y_RENEWAL);
+    if (!keeps_previous || !keeps_turn) {
+        s->previous = no_turn;
     }
     if (!keeps_turn) {
         s->turn = no_turn;
     }
 }
 
-// A beacon is read. Without a value it binds nobody and makes nobody give way.
+// Reads the other's beacon. A beacon without a value starts no wait, and makes no node yield.
 static void read_beacon(struct side *s, bool is_a, enum value value, enum named named)
 {
     s->has_ring = true;
     if (value == NULL_VALUE) {
         return;
     }
-    s->heard = s->crossed = 0;
+    s->since_learned = s->since_read = 0;
     give_way(s, is_a, value, named);
 }
 
-// A hist says that the other is the head. It is taken by whoever has no ring, or has heard nothing
-// for long; W counts a hist that was taken like a beacon.
+// A node accepts a `hist` if it has no ring, or has long learned of no turn. W1 then counts the
+// wait for the head's turn from that `hist`.
 static bool may_take_hist(const struct side *s)
 {
     return s->life == AWAKE && (!s->has_ring || has_waited(s));
@@ -319,15 +338,15 @@ static bool may_take_hist(const struct side *s)
 static void take_hist(struct side *s)
 {
     s->has_ring = true;
-    s->heard = is_broken(W_HIST) ? s->heard : 0;
+    s->since_learned = is_broken(W_HIST) ? s->since_learned : 0;
 }
 
-// W1. A node that has come has no ring until it hears one.
-static void come(struct side *s)
+// W1: a node that has started or connected has no ring until it learns of a turn.
+static void connect_node(struct side *s)
 {
     s->life = AWAKE;
     s->was_started = true;
-    s->came = 0;
+    s->since_start = 0;
     s->has_ring = s->has_ring && is_broken(N_RING);
 }
 
@@ -335,10 +354,10 @@ static void come(struct side *s)
 
 enum act {
     START,
-    SPEAK,
-    HEAR,
-    HEAR_WORD,
-    HEAR_HIST,
+    SEND,
+    RECEIVE,
+    RECEIVE_FOLLOWS,
+    RECEIVE_HIST,
     YIELD,
     DIE,
     LOSE_LINK,
@@ -360,10 +379,11 @@ static unsigned grow(unsigned clock, unsigned limit)
     return clock < limit ? clock + 1 : clock;
 }
 
-// Y (b): the timer comes half a gap before the next turn may.
+// Y1 (b): a timer fires half a gap before the next beacon is due, and shows that the node is awake.
 static void note_awake(struct turn *t)
 {
-    t->was_awake |= t->value != NO_BEACON && t->age == chosen.cycle - chosen.gap - chosen.gap / 2;
+    t->was_awake |=
+        t->value != NO_BEACON && t->age == settings.cycle - settings.gap - settings.gap / 2;
 }
 
 static void age_turn(struct turn *t, bool is_awake)
@@ -376,35 +396,35 @@ static void age_turn(struct turn *t, bool is_awake)
     if (is_awake) {
         note_awake(t);
     }
-    if (t->age == chosen.cycle + is_broken(TAG_END)) {
+    if (t->age == settings.cycle + is_broken(TAG_END)) {
         *t = no_turn;
     }
 }
 
-// A renewal that stands goes on with the tag of before.
+// Ages a node by one step. When a renewal is no longer pending, it replaces the previous turn.
 static void tick_side(struct side *s)
 {
-    s->spoke = (uint8_t)grow(s->spoke, chosen.gap);
+    s->since_sent = (uint8_t)grow(s->since_sent, settings.gap);
     if (s->life != AWAY) {
-        s->heard = (uint8_t)grow(s->heard, chosen.cycle - chosen.gap);
-        s->crossed = (uint8_t)grow(s->crossed, (9 * chosen.gap + 3) / 4);
+        s->since_learned = (uint8_t)grow(s->since_learned, settings.cycle - settings.gap);
+        s->since_read = (uint8_t)grow(s->since_read, (9 * settings.gap + 3) / 4);
     }
     if (s->life == AWAKE || s->life == ASLEEP) {
-        s->came = (uint8_t)grow(s->came, chosen.listen);
+        s->since_start = (uint8_t)grow(s->since_start, settings.listen);
     }
     age_turn(&s->turn, s->life == AWAKE);
-    age_turn(&s->before, s->life == AWAKE);
+    age_turn(&s->previous, s->life == AWAKE);
     if (s->turn.pending == 0) {
-        s->before = no_turn;
+        s->previous = no_turn;
     }
 }
 
-// A beacon, and what is said with it, arrives before it is as old as a gap.
+// Time may advance only while no beacon or `follows` in transit has reached the longest latency.
 static bool may_pass(const struct state *s)
 {
     for (unsigned i = 0; i < 2; i++) {
-        bool is_under_way = s->of[i].sent_value != NO_BEACON || s->of[i].sent_word;
-        if (is_under_way && s->of[i].spoke >= chosen.latency) {
+        bool is_under_way = s->of[i].sent_value != NO_BEACON || s->of[i].sent_follows;
+        if (is_under_way && s->of[i].since_sent >= settings.latency) {
             return false;
         }
     }
@@ -425,14 +445,14 @@ static void arrive(struct state *s, unsigned who)
     }
 }
 
-static void word_arrives(struct state *s, unsigned who)
+static void follows_arrives(struct state *s, unsigned who)
 {
     struct side *to = &s->of[who];
-    s->of[1 - who].sent_word = false;
+    s->of[1 - who].sent_follows = false;
     if (to->life == AWAKE) {
-        read_word(to);
+        read_follows(to);
     } else if (to->life == ASLEEP) {
-        to->unread_word = true;
+        to->unread_follows = true;
     }
 }
 
@@ -445,14 +465,14 @@ static void read_waiting(struct side *s, bool is_a)
             }
         }
     }
-    if (s->unread_word) {
-        read_word(s);
+    if (s->unread_follows) {
+        read_follows(s);
     }
     s->unread = 0;
-    s->unread_word = false;
+    s->unread_follows = false;
 }
 
-// What waits is read before anything else is done.
+// A node that wakes reads its queued messages before it does anything else.
 static void wake(struct side *s, bool is_a)
 {
     s->life = AWAKE;
@@ -460,40 +480,40 @@ static void wake(struct side *s, bool is_a)
         read_waiting(s, is_a);
     }
     note_awake(&s->turn);
-    note_awake(&s->before);
+    note_awake(&s->previous);
 }
 
-// A tag goes on while the turn that renews it is pending. A node that has no value any more cannot
-// lead.
-static void speak(struct side *s, enum value value, enum named named)
+// Sends a beacon. A holder keeps its turn while the renewal is pending. A beacon without a value
+// gives no turn, and ends the current one.
+static void send_beacon(struct side *s, enum value value, enum named named)
 {
     bool has_turn = value > NULL_VALUE || is_broken(NULL_TAG);
     bool alone = named == NOBODY && !is_broken(A_AS_SENT);
-    unsigned pending = is_broken(PENDING_GAP) ? 0 : chosen.gap;
-    s->sent_word = says_word(s, named);
-    s->before = has_turn && is_tagged_by(&s->turn) && pending > 0 ? s->turn : no_turn;
+    unsigned pending = is_broken(PENDING_GAP) ? 0 : settings.gap;
+    s->sent_follows = sends_follows(s, named);
+    s->previous = has_turn && holds_through(&s->turn) && pending > 0 ? s->turn : no_turn;
     s->turn = no_turn;
     if (has_turn) {
         s->turn =
             (struct turn){.value = (uint8_t)value, .alone = alone, .pending = (uint8_t)pending};
     }
-    s->spoke = 0;
+    s->since_sent = 0;
     s->sent_value = (uint8_t)value;
     s->sent_named = (uint8_t)named;
 }
 
-// The link is down, or the process has ended. Beacons that are under way arrive all the same.
+// The node's link goes down, or its process ends. Its beacons in transit still arrive.
 static void leave(struct side *s, enum life life)
 {
     s->life = (uint8_t)life;
-    s->turn = s->before = no_turn;
-    s->came = 0;
+    s->turn = s->previous = no_turn;
+    s->since_start = 0;
     s->unread = 0;
-    s->unread_word = false;
+    s->unread_follows = false;
     if (life == AWAY) {
         s->has_ring = false;
-        s->heard = (uint8_t)(chosen.cycle - chosen.gap);
-        s->crossed = (uint8_t)((9 * chosen.gap + 3) / 4);
+        s->since_learned = (uint8_t)(settings.cycle - settings.gap);
+        s->since_read = (uint8_t)((9 * settings.gap + 3) / 4);
     }
 }
 
@@ -503,22 +523,22 @@ static void do_step(struct state *s, const struct step *step)
     bool is_a = step->who == 0;
     switch (step->act) {
     case START:
-        come(me);
+        connect_node(me);
         break;
-    case SPEAK:
-        speak(me, step->value, step->named);
+    case SEND:
+        send_beacon(me, step->value, step->named);
         break;
-    case HEAR:
+    case RECEIVE:
         arrive(s, step->who);
         break;
-    case HEAR_WORD:
-        word_arrives(s, step->who);
+    case RECEIVE_FOLLOWS:
+        follows_arrives(s, step->who);
         break;
-    case HEAR_HIST:
+    case RECEIVE_HIST:
         take_hist(me);
         break;
     case YIELD:
-        me->turn = me->before = no_turn;
+        me->turn = me->previous = no_turn;
         break;
     case DIE:
         leave(me, AWAY);
@@ -544,19 +564,22 @@ static void do_step(struct state *s, const struct step *step)
 
 // --- Which steps may be taken ----------------------------------------------------------------
 
-// A tagged node speaks again one gap, and a step for its slack, before its turn is over.
-static bool may_speak(const struct side *s)
+// A turn holder may renew from one gap and one step before its turn ends. The step stands for the
+// slack.
+static bool may_send(const struct side *s)
 {
     bool is_free = s->turn.value == NO_BEACON;
-    bool renews =
-        chosen.renewals && is_tagged_by(&s->turn) && s->turn.age + chosen.gap + 1 >= chosen.cycle;
-    return s->life == AWAKE && s->sent_value == NO_BEACON && !s->sent_word &&
-           s->spoke >= chosen.gap && has_listened(s) && !is_pending(s) && (is_free || renews);
+    bool renews = settings.renewals && holds_through(&s->turn) &&
+                  s->turn.age + settings.gap + 1 >= settings.cycle;
+    return s->life == AWAKE && s->sent_value == NO_BEACON && !s->sent_follows &&
+           s->since_sent >= settings.gap && has_listened(s) && !is_pending(s) &&
+           (is_free || renews);
 }
 
 static bool may_name(const struct side *s, enum named named)
 {
-    return named == OTHER ? s->has_ring && (has_waited(s) || may_hand_over(s)) : is_uncrossed(s);
+    return named == OTHER ? s->has_ring && (has_waited(s) || may_hand_over(s))
+                          : is_past_collision(s);
 }
 
 static bool may_act(const struct state *s, const struct step *step)
@@ -565,34 +588,34 @@ static bool may_act(const struct state *s, const struct step *step)
     bool awake = me->life == AWAKE;
     switch (step->act) {
     case START:
-        return me->life == CUT || (me->life == AWAY && (!me->was_started || chosen.restarts));
-    case SPEAK:
-        return may_speak(me) && may_name(me, step->named);
-    case HEAR:
+        return me->life == CUT || (me->life == AWAY && (!me->was_started || settings.restarts));
+    case SEND:
+        return may_send(me) && may_name(me, step->named);
+    case RECEIVE:
         return other->sent_value != NO_BEACON;
-    case HEAR_WORD:
-        return other->sent_word;
-    case HEAR_HIST:
-        return chosen.hists && may_take_hist(me);
+    case RECEIVE_FOLLOWS:
+        return other->sent_follows;
+    case RECEIVE_HIST:
+        return settings.hists && may_take_hist(me);
     case YIELD:
-        return chosen.yields && awake && me->turn.value != NO_BEACON;
+        return settings.yields && awake && me->turn.value != NO_BEACON;
     case DIE:
-        return chosen.deaths && awake;
+        return settings.deaths && awake;
     case LOSE_LINK:
-        return chosen.links && awake;
+        return settings.links && awake;
     case FALL_ASLEEP:
-        return chosen.freezes && awake;
+        return settings.freezes && awake;
     case WAKE:
         return me->life == ASLEEP;
     case READ:
-        return awake && (me->unread != 0 || me->unread_word);
+        return awake && (me->unread != 0 || me->unread_follows);
     case TICK:
         return step->who == 0 && may_pass(s);
     }
     return false;
 }
 
-// --- States packed, and the set of those that were reached ------------------------------------
+// --- Packed states, and the set of reached states ------------------------------------------------
 
 struct packed {
     uint64_t of[2];
@@ -629,18 +652,18 @@ static inline void pack_side(struct packer *p, struct side *s)
     uint8_t few = (uint8_t)(s->unread & 0x1f), rest = (uint8_t)(s->unread >> 5);
     pack_bits(p, &s->life, 2);
     pack_bits(p, &s->was_started, 1);
-    pack_bits(p, &s->came, 4);
+    pack_bits(p, &s->since_start, 4);
     pack_bits(p, &s->has_ring, 1);
-    pack_bits(p, &s->heard, 4);
-    pack_bits(p, &s->crossed, 4);
-    pack_bits(p, &s->spoke, 3);
+    pack_bits(p, &s->since_learned, 4);
+    pack_bits(p, &s->since_read, 4);
+    pack_bits(p, &s->since_sent, 3);
     pack_turn(p, &s->turn);
     pack_bits(p, &s->turn.pending, 4);
-    pack_turn(p, &s->before);
+    pack_turn(p, &s->previous);
     pack_bits(p, &s->sent_value, 2);
     pack_bits(p, &s->sent_named, 2);
-    pack_bits(p, &s->sent_word, 1);
-    pack_bits(p, &s->unread_word, 1);
+    pack_bits(p, &s->sent_follows, 1);
+    pack_bits(p, &s->unread_follows, 1);
     pack_bits(p, &few, 5);
     pack_bits(p, &rest, 4);
     s->unread = (uint16_t)(few | rest << 5);
@@ -667,8 +690,8 @@ static struct state unpack(const struct packed *from)
     return s;
 }
 
-// States in the order in which they were reached, each with the number of the one before it; and a
-// table of their numbers + 1, by hash, never more than three quarters full.
+// The states in the order in which they were reached, each with the number of its parent. `table`
+// is a hash table of their numbers + 1, and is at most three quarters full.
 static struct {
     struct packed *states;
     uint32_t *parents;
@@ -698,7 +721,7 @@ static void *allocate(size_t count, size_t size)
     return memory;
 }
 
-// A state's slot, or the free one where it belongs.
+// Returns the state's slot in the table, or the free slot where it belongs.
 static uint32_t *find_slot(const struct packed *s)
 {
     size_t at = slot_of(s);
@@ -719,18 +742,18 @@ static void double_table(void)
     }
 }
 
-// Bytes that a table of so many slots takes, and the states that fill it.
+// Returns the bytes that a table of that size needs, with the states that fill it.
 static size_t memory_of(size_t slots)
 {
     return slots * sizeof *reached.table +
            most_in(slots) * (sizeof *reached.states + sizeof *reached.parents);
 }
 
-// The memory is reserved at once; what is not used yet takes none.
+// Reserves the memory for all states at once. Untouched pages cost nothing.
 static void begin_search(void)
 {
     size_t slots = 1 << 16;
-    while (memory_of(2 * slots) <= (size_t)chosen.memory << 20 && slots < (size_t)1 << 32) {
+    while (memory_of(2 * slots) <= (size_t)settings.memory << 20 && slots < (size_t)1 << 32) {
         slots *= 2;
     }
     reached.most = most_in(slots);
@@ -740,7 +763,7 @@ static void begin_search(void)
     reached.table = allocate(reached.slots, sizeof *reached.table);
 }
 
-// False when the memory is full.
+// Adds a state unless it is known. Returns false if the memory is full.
 static bool add_state(struct state *s, size_t parent)
 {
     struct packed packed = pack(s);
@@ -762,7 +785,8 @@ static bool add_state(struct state *s, size_t parent)
 
 // --- The search ------------------------------------------------------------------------------
 
-// What is done with a state, the step that leads to it, and a number; false ends it.
+// Receives a next state, the step that leads to it, and the caller's context. Returning false ends
+// the iteration.
 typedef bool visit_fn(struct state *, const struct step *, size_t);
 
 // Visits each state that one step leads to.
@@ -770,12 +794,12 @@ static bool for_each_step(const struct state *s, visit_fn *visit, size_t context
 {
     for (enum act act = START; act <= TICK; act++) {
         for (unsigned who = 0; who < 2; who++) {
-            unsigned choices = act == SPEAK ? VALUE_COUNT * NAMED_COUNT : 1;
+            unsigned choices = act == SEND ? VALUE_COUNT * NAMED_COUNT : 1;
             for (unsigned i = 0; i < choices; i++) {
                 struct step step = {act, who, i / NAMED_COUNT, i % NAMED_COUNT};
-                bool has_value = step.value >= (chosen.nulls ? NULL_VALUE : LOW_VALUE) &&
-                                 step.value < LOW_VALUE + chosen.values;
-                if ((act == SPEAK && !has_value) || !may_act(s, &step)) {
+                bool has_value = step.value >= (settings.nulls ? NULL_VALUE : LOW_VALUE) &&
+                                 step.value < LOW_VALUE + settings.values;
+                if ((act == SEND && !has_value) || !may_act(s, &step)) {
                     continue;
                 }
                 struct state next = *s;
@@ -795,20 +819,21 @@ static bool visit_new(struct state *next, const struct step *step, size_t parent
     return add_state(next, parent);
 }
 
-enum verdict { NEVER_TWO, TWO_TAGGED, NOT_FINISHED };
+enum verdict { NEVER_TWO, TWO_HOLDERS, NOT_FINISHED };
 
 static enum verdict search(size_t *found)
 {
     struct state first = {0};
-    first.of[0].heard = first.of[1].heard = (uint8_t)(chosen.cycle - chosen.gap);
-    first.of[0].crossed = first.of[1].crossed = (uint8_t)((9 * chosen.gap + 3) / 4);
-    first.of[0].spoke = first.of[1].spoke = (uint8_t)chosen.gap;
+    first.of[0].since_learned = first.of[1].since_learned =
+        (uint8_t)(settings.cycle - settings.gap);
+    first.of[0].since_read = first.of[1].since_read = (uint8_t)((9 * settings.gap + 3) / 4);
+    first.of[0].since_sent = first.of[1].since_sent = (uint8_t)settings.gap;
     add_state(&first, 0);
     for (size_t i = 0; i < reached.count; i++) {
         struct state s = unpack(&reached.states[i]);
         *found = i;
-        if (is_tagged(&s.of[0]) && is_tagged(&s.of[1])) {
-            return TWO_TAGGED;
+        if (is_holding(&s.of[0]) && is_holding(&s.of[1])) {
+            return TWO_HOLDERS;
         }
         if (!for_each_step(&s, visit_new, i)) {
             return NOT_FINISHED;
@@ -817,13 +842,13 @@ static enum verdict search(size_t *found)
     return NEVER_TWO;
 }
 
-// --- What is printed -------------------------------------------------------------------------
+// --- Output --------------------------------------------------------------------------------------
 
 static void print_side(const struct side *s, char name)
 {
     static const char *const lives[] = {"away", "cut off", "free", "asleep"};
     printf("  %c ", name);
-    if (is_tagged(s)) {
+    if (is_holding(s)) {
         printf("tagged%s", is_pending(s) ? ", renews" : "");
     } else if (is_pending(s) && s->life == AWAKE) {
         printf("pending for %u", s->turn.pending);
@@ -834,12 +859,12 @@ static void print_side(const struct side *s, char name)
 
 static void print_step(const struct step *step, const struct state *next)
 {
-    static const char *const said[] = {
+    static const char *const descriptions[] = {
         [START] = "comes",
-        [SPEAK] = "speaks",
-        [HEAR] = "hears the other's beacon",
-        [HEAR_WORD] = "hears that the other takes its turn for over",
-        [HEAR_HIST] = "hears by a hist that the other is the head",
+        [SEND] = "speaks",
+        [RECEIVE] = "hears the other's beacon",
+        [RECEIVE_FOLLOWS] = "hears that the other takes its turn for over",
+        [RECEIVE_HIST] = "hears by a hist that the other is the head",
         [YIELD] = "gives way to a third",
         [DIE] = "dies",
         [LOSE_LINK] = "loses its link",
@@ -849,8 +874,8 @@ static void print_step(const struct step *step, const struct state *next)
     };
     static const char *const named[] = {"nobody", "a third", "the other"};
     static const char *const values[] = {"", "null", "1", "2"};
-    printf("%c %s", "AB"[step->who], said[step->act]);
-    if (step->act == SPEAK) {
+    printf("%c %s", "AB"[step->who], descriptions[step->act]);
+    if (step->act == SEND) {
         printf(": value %s, names %s", values[step->value], named[step->named]);
     }
     printf("  =>");
@@ -859,7 +884,7 @@ static void print_step(const struct step *step, const struct state *next)
     puts("");
 }
 
-static unsigned now; // of the schedule that is printed
+static unsigned now; // the time within the printed counterexample
 
 static bool print_if_wanted(struct state *next, const struct step *step, size_t wanted)
 {
@@ -876,7 +901,7 @@ static bool print_if_wanted(struct state *next, const struct step *step, size_t 
     return false;
 }
 
-// The shortest way to a state.
+// Prints the shortest sequence of steps that leads to a state.
 static void print_schedule(size_t to)
 {
     if (to == 0) {
@@ -907,7 +932,7 @@ static bool read_part(const char *text)
 {
     for (enum part part = NO_PART; part < PART_COUNT; part++) {
         if (strcmp(text, part_names[part]) == 0) {
-            chosen.broken = part;
+            settings.broken = part;
             return true;
         }
     }
@@ -940,10 +965,10 @@ static bool read_options(char **option)
             return false;
         }
     }
-    chosen.listen = chosen.listen != 0 ? chosen.listen : (5 * chosen.gap + 1) / 2;
-    chosen.latency = chosen.latency != 0 ? chosen.latency : chosen.gap - 1;
-    return chosen.cycle >= 3 * chosen.gap && chosen.cycle - chosen.gap <= 15 &&
-           chosen.latency <= chosen.gap;
+    settings.listen = settings.listen != 0 ? settings.listen : (5 * settings.gap + 1) / 2;
+    settings.latency = settings.latency != 0 ? settings.latency : settings.gap - 1;
+    return settings.cycle >= 3 * settings.gap && settings.cycle - settings.gap <= 15 &&
+           settings.latency <= settings.gap;
 }
 
 static void print_usage(void)
@@ -963,7 +988,8 @@ static void print_usage(void)
     fputs("\n", stderr);
 }
 
-// Status 0: never two tagged; 1: two are, by the schedule; 2: the memory is full; 3: misuse.
+// The exit status is 0 if there are never two holders, 1 if a counterexample was printed, 2 if the
+// memory is full, and 3 for invalid options or a failed allocation.
 int main(int argc, char **argv)
 {
     static const char *const words[] = {"never two tagged", "TWO TAGGED", "not finished"};
@@ -975,7 +1001,7 @@ int main(int argc, char **argv)
     }
     begin_search();
     enum verdict verdict = search(&found);
-    if (verdict == TWO_TAGGED) {
+    if (verdict == TWO_HOLDERS) {
         print_schedule(found);
     }
     printf("%s: %zu states, %.1f s\n", words[verdict], reached.count,
