@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Fuzzes the decoder (M2, I7). The input is read twice: as a packet, and as three values, whose
-// lengths stand in its first two bytes.
+// Fuzzes the decoder of packets (rule M2 and invariant I7 of doc/protocol). Each input is used
+// twice: as a packet, and as three of the values that break ties between beacons. For the values,
+// the first two bytes give the lengths of the first two, and the third takes the rest.
 #include "base/format/cbor_json.h"
 #include "core/wire/codec.h"
 #include "lib/config/value_json.h"
@@ -10,29 +11,30 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { JSON_MAX = 4096 }; // what the library gives a value's text
+enum { JSON_MAX = 4096 }; // the library's buffer size for a value's JSON text
 
 // --- The input as a packet ---------------------------------------------------------------------
 
-// Reads a packet into a message full of junk, which must not matter. Two messages can be compared
-// when the junk of one alone is 0: each has a room of its own.
+// Decodes a packet into a message that is first filled with `junk`, which must not affect the
+// result. Junk 0 has its own buffer for member lists, so that its message can be compared with one
+// decoded over other junk.
 static enum drop decode_over(int junk, const uint8_t *bytes, size_t len, struct message *message)
 {
-    static struct members_buffer rooms[2];
-    struct members_buffer *room = &rooms[junk == 0];
+    static struct members_buffer member_lists[2];
+    struct members_buffer *member_list = &member_lists[junk == 0];
     memset(message, junk, sizeof *message);
-    memset(room, junk, sizeof *room);
-    return decode_any(bytes, len, room, message);
+    memset(member_list, junk, sizeof *member_list);
+    return decode_any(bytes, len, member_list, message);
 }
 
 static void check_refused(const uint8_t *bytes, size_t len, enum drop drop)
 {
-    struct message again;
+    struct message redecoded;
     assert(drop < DROP_COUNT && drop_text(drop) != NULL);
-    assert(decode_over(0xff, bytes, len, &again) == drop);
+    assert(decode_over(0xff, bytes, len, &redecoded) == drop);
 }
 
-// No shorter buffer will do, and none is overrun.
+// Checks that encoding into a slightly shorter buffer fails, and does not overrun it.
 static void check_short_buffers(const struct message *message, size_t needed)
 {
     for (size_t size = needed < 16 ? 0 : needed - 16; size < needed; size++) {
@@ -46,25 +48,27 @@ static void check_short_buffers(const struct message *message, size_t needed)
 static void check_whole(const uint8_t *bytes, size_t len)
 {
     struct message message;
-    static struct members_buffer room;
+    static struct members_buffer member_list;
     uint8_t longer[MESSAGE_MAX_BYTES + 1];
     memcpy(longer, bytes, len);
     longer[len] = 0xf6;
-    assert(decode_any(bytes, len - 1, &room, &message) != DROP_NONE);
-    assert(decode_any(longer, len + 1, &room, &message) != DROP_NONE);
+    assert(decode_any(bytes, len - 1, &member_list, &message) != DROP_NONE);
+    assert(decode_any(longer, len + 1, &member_list, &message) != DROP_NONE);
 }
 
 static void check_accepted(const uint8_t *bytes, size_t len, const struct message *message)
 {
-    struct message again;
+    struct message redecoded;
     uint8_t written[MESSAGE_MAX_BYTES], rewritten[MESSAGE_MAX_BYTES];
 
     assert(legal_message(message));
-    assert(decode_over(0xff, bytes, len, &again) == DROP_NONE && same_message(message, &again));
+    assert(decode_over(0xff, bytes, len, &redecoded) == DROP_NONE &&
+           same_message(message, &redecoded));
     size_t size = codec_encode(message, written, sizeof written);
     assert(size > 0);
-    assert(decode_over(0x55, written, size, &again) == DROP_NONE && same_message(message, &again));
-    assert(codec_encode(&again, rewritten, sizeof rewritten) == size);
+    assert(decode_over(0x55, written, size, &redecoded) == DROP_NONE &&
+           same_message(message, &redecoded));
+    assert(codec_encode(&redecoded, rewritten, sizeof rewritten) == size);
     assert(memcmp(written, rewritten, size) == 0);
     check_short_buffers(message, size);
     check_whole(bytes, len);
@@ -83,7 +87,8 @@ static void check_packet(const uint8_t *bytes, size_t len)
 
 // --- The input as values -----------------------------------------------------------------------
 
-// A value that was accepted has a text, and that text is JSON of a legal value.
+// Checks that an accepted value converts to JSON, and that this JSON converts back to a value that
+// is valid or merely too long.
 static void check_json(struct value value)
 {
     char json[JSON_MAX], why[256];
@@ -100,7 +105,8 @@ static int sign(int order)
     return (order > 0) - (order < 0);
 }
 
-// Compares values of whatever bytes: each equals itself, and two have one order from either side.
+// Checks, even for invalid values, that each equals itself and that swapping two reverses their
+// order.
 static void check_pairs(const struct value values[3])
 {
     for (int i = 0; i < 3; i++) {
@@ -111,7 +117,7 @@ static void check_pairs(const struct value values[3])
     }
 }
 
-// P1: "The order is total."
+// Checks that the order of valid values is transitive, as rule P1 requires.
 static void check_order(const struct value values[3])
 {
     const struct value a = values[0], b = values[1], c = values[2];

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: MIT
-// Fuzzes the objects of strict groups. An input is a program: every operation of the table, with
-// right and wrong arguments, by sessions that come and go, repeat themselves and skip numbers, and
-// bytes that are no command. Two members apply it; one of them is saved and loaded now and then.
-// Their answers and their states must be the same. Or an input is the records of a snapshot, which
-// is refused, or taken and written again as it was.
+// Fuzzes the shared objects of strict groups. An input is one of two things.
+//
+// Most inputs are programs. A program calls any operation with valid and invalid arguments, from
+// sessions that open, end, resend calls and skip call numbers. It also applies bytes that are no
+// command. Two members apply the same entries, and one of them is saved and reloaded from time to
+// time. Their responses and their states must be equal.
+//
+// An input that begins with 'R' holds the records of a snapshot. That snapshot must either be
+// refused, or load and save again as the same bytes.
 #include "strict/objects/base/bytes.h"
 #include "strict/objects/base/snapshot.h"
 #include "strict/objects/objects.h"
@@ -27,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
 static struct span input;
 
-// The next byte, modulo `choices`; 0 at the end.
+// Returns the next input byte modulo `choices`, or 0 at the end of the input.
 static unsigned draw(unsigned choices)
 {
     assert(choices > 0);
@@ -42,7 +46,7 @@ static unsigned draw(unsigned choices)
 
 struct member {
     struct objects *objects;
-    uint64_t told; // a sum of all answers and changes
+    uint64_t response_sum; // the sum of the hashes of all responses
 };
 
 static struct member members[2];
@@ -51,25 +55,25 @@ static uint64_t entries;
 static int64_t now_ns;
 static size_t bytes_max;
 
-__attribute__((destructor)) static void tell_commands(void)
+__attribute__((destructor)) static void print_command_count(void)
 {
     fprintf(stderr, "stat::commands: %llu\n", (unsigned long long)commands);
 }
 
-// `number`: the last one that was carried out.
+// A caller's view of a session. `number` is that of the last executed call.
 struct session {
     uint64_t id, number, confirmed;
 };
 
 static struct session sessions[SESSIONS];
 
-// A call was carried out: the next one may follow.
-static void count_call(const struct objects_response *answer)
+// Advances a session's call number when its next call has been executed.
+static void count_call(const struct objects_response *response)
 {
     for (int i = 0; i < SESSIONS; i++) {
         struct session *session = &sessions[i];
-        if (session->id == answer->session && answer->number == session->number + 1 &&
-            answer->result != OBJECTS_ORDER) {
+        if (session->id == response->session && response->number == session->number + 1 &&
+            response->result != OBJECTS_ORDER) {
             session->number++;
         }
     }
@@ -87,21 +91,22 @@ static void *resize(void *context, void *old, size_t len)
     return block;
 }
 
-// In what order those are told whom one entry has answered is no part of the state.
-static void on_answer(void *context, const struct objects_response *answer)
+// The hashes are summed, because members may deliver the responses to one entry in different
+// orders.
+static void on_answer(void *context, const struct objects_response *response)
 {
     struct member *member = context;
-    const uint64_t numbers[] = {answer->session, answer->number, (uint64_t)answer->result,
-                                answer->index, answer->nonce};
-    uint64_t told = span_hash((struct span){answer->value, answer->len});
+    const uint64_t numbers[] = {response->session, response->number, (uint64_t)response->result,
+                                response->index, response->nonce};
+    uint64_t response_sum = span_hash((struct span){response->value, response->len});
     for (size_t i = 0; i < COUNT(numbers); i++) {
-        told = (told ^ numbers[i]) * 1000003;
+        response_sum = (response_sum ^ numbers[i]) * 1000003;
     }
-    member->told += told;
+    member->response_sum += response_sum;
     if (member == &members[0]) {
-        count_call(answer);
+        count_call(response);
     }
-    assert(answer->len <= OBJECTS_RESPONSE_MAX);
+    assert(response->len <= OBJECTS_RESPONSE_MAX);
 }
 
 static void on_change(void *context, const char *object, const char *key, uint64_t index)
@@ -122,7 +127,7 @@ static void begin_member(struct member *member)
 
 static void apply(const uint8_t *bytes, size_t len)
 {
-    uint8_t *exact = malloc(len + (len == 0)); // so that what lies behind it is not read
+    uint8_t *exact = malloc(len + (len == 0)); // an exact size lets the sanitizer see overreads
     assert(exact != NULL);
     memcpy(exact, bytes, len);
     commands++;
@@ -131,7 +136,7 @@ static void apply(const uint8_t *bytes, size_t len)
         objects_apply(members[i].objects, entries, exact, len);
     }
     free(exact);
-    assert(members[0].told == members[1].told);
+    assert(members[0].response_sum == members[1].response_sum);
     assert(objects_bytes(members[0].objects) == objects_bytes(members[1].objects));
 }
 
@@ -179,24 +184,25 @@ static void check_same(const struct saved *a, const struct saved *b)
     assert(a->len == b->len && memcmp(a->bytes, b->bytes, a->len) == 0);
 }
 
-// A snapshot that the first member writes while the program goes on, and the second one at once.
-static struct saved begun;
+// The second member's snapshot, written at once. The first member writes the same snapshot while
+// the program continues, and must produce the same bytes.
+static struct saved expected_snapshot;
 
 static void end_slow_snapshot(void)
 {
-    if (begun.bytes != NULL) {
+    if (expected_snapshot.bytes != NULL) {
         struct saved rest = save_rest(members[0].objects, 100);
-        check_same(&begun, &rest);
+        check_same(&expected_snapshot, &rest);
         free(rest.bytes);
-        free(begun.bytes);
-        begun.bytes = NULL;
+        free(expected_snapshot.bytes);
+        expected_snapshot.bytes = NULL;
     }
 }
 
 static void begin_slow_snapshot(void)
 {
     end_slow_snapshot();
-    begun = save(members[1].objects, 1000);
+    expected_snapshot = save(members[1].objects, 1000);
     objects_save_begin(members[0].objects);
 }
 
@@ -258,7 +264,7 @@ static const struct piece values[] = {
     PIECE("\x41\xff"),
     PIECE("\x1b\x7f\xff\xff\xff\xff\xff\xff\xff"),
     PIECE("\x3b\x7f\xff\xff\xff\xff\xff\xff\xff"),
-    // What follows is no value.
+    // The remaining pieces are invalid as values.
     PIECE("\x1b\xff\xff\xff\xff\xff\xff\xff\xff"),
     PIECE("\xc1\x01"),
     PIECE("\x9f\xff"),
@@ -348,7 +354,7 @@ static void add_many(char head, bool has_keys)
 static void add_argument(enum objects_argument type)
 {
     if (draw(32) == 31) {
-        ADD_ONE(values); // perhaps the wrong one
+        ADD_ONE(values); // probably of the wrong type
         return;
     }
     switch (type) {
@@ -414,16 +420,16 @@ static const struct objects_operation *draw_operation(char object[40])
 
 static void peek(const char *object, const struct objects_operation *row)
 {
-    struct span answers[2];
+    struct span responses[2];
     int results[2];
     for (int i = 0; i < 2; i++) {
         results[i] = objects_peek(members[i].objects, object, row->name, arguments, arguments_len,
-                                  &answers[i].at, &answers[i].len);
+                                  &responses[i].at, &responses[i].len);
     }
-    assert(results[0] == results[1] && span_equal(answers[0], answers[1]));
+    assert(results[0] == results[1] && span_equal(responses[0], responses[1]));
 }
 
-// The next number, or one that was, or one that leaves a gap.
+// Draws the next call number, an earlier one, or one that skips a number.
 static uint64_t draw_number(const struct session *session)
 {
     unsigned other = draw(64);
@@ -514,9 +520,9 @@ static void switch_version(void)
     apply(bytes, objects_command_version(bytes, sizeof bytes, draw(8)));
 }
 
-static uint64_t steps; // of all programs
+static uint64_t steps; // the total over all programs
 
-static void tell_steps(void)
+static void print_step_count(void)
 {
     fprintf(stderr, "stat::steps: %" PRIu64 "\n", steps);
 }
@@ -525,7 +531,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
     (void)argc;
     (void)argv;
-    return atexit(tell_steps);
+    return atexit(print_step_count);
 }
 
 static void step(void)
@@ -535,7 +541,8 @@ static void step(void)
         open_session,        end_session,       let_time_pass,   let_time_pass,  load_second,
         begin_slow_snapshot, end_slow_snapshot, apply_any_bytes, switch_version, compare_states};
     unsigned type = draw(128);
-    if (type < COUNT(others) && (begun.bytes == NULL || others[type] != compare_states)) {
+    if (type < COUNT(others) &&
+        (expected_snapshot.bytes == NULL || others[type] != compare_states)) {
         others[type]();
     } else {
         call();
@@ -566,7 +573,8 @@ static void run_program(void)
 
 // --- Records of a snapshot ---------------------------------------------------------------------
 
-// Each is its length, and so many bytes; the last record, with the sum, is added.
+// Builds a snapshot from the input, in which each record is a length byte and that many bytes.
+// Appends the final record with the correct checksum.
 static struct saved frame_records(void)
 {
     static uint8_t bytes[SAVED_MAX];
@@ -589,7 +597,7 @@ static struct saved frame_records(void)
     return saved;
 }
 
-// What was loaded is a state with which a member can go on.
+// Checks that a member can work with the loaded state, by expiring all its leases.
 static void use_loaded(void)
 {
     uint8_t bytes[600];
@@ -614,9 +622,9 @@ static void run_records(void)
         uint8_t *copy = malloc(given.len);
         assert(copy != NULL);
         memcpy(copy, given.bytes, given.len);
-        struct saved again = save(members[0].objects, 1000);
-        check_same(&(struct saved){copy, given.len}, &again);
-        free(again.bytes);
+        struct saved resaved = save(members[0].objects, 1000);
+        check_same(&(struct saved){copy, given.len}, &resaved);
+        free(resaved.bytes);
         free(copy);
         use_loaded();
     }
