@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: MIT
-// What a program may do in a callback, as the table of doc/library.md has it: each row does one
-// thing when this node is tagged, and sees what counts at once, and what comes after the callback.
+// Tests what a program may do inside an event callback (doc/library.md, "Callbacks"), and that
+// actor_may_act() never allows work beyond the end of a role.
+//
+// The fixture is one node, a, which is alone in the group g, on a fake transport and a fake clock.
+// Most tests call an action from the callback of the event `tag`, which begins the node's turn. The
+// action checks what takes effect at once. The test then checks the log of events, in which the
+// line "(done)" marks the action's return.
 #include "asyncactor/actor.h"
 #include "core/wire/codec.h"
 #include "fake.h"
@@ -18,22 +23,22 @@
 #define MS INT64_C(1000000)
 #define S (1000 * MS)
 
-// --- A clock that the test puts ahead ------------------------------------------------------------
+// --- A clock that the tests advance --------------------------------------------------------------
 
 static int64_t clock_ns;
 
-// In place of libc's, for the library as well.
+// Replaces libc's function, for the library too.
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
     if (clock == CLOCK_BOOTTIME && clock_ns > 0) {
-        clock_ns += 1000; // else nothing would come after anything
+        clock_ns += 1000; // successive readings must differ
         *now = (struct timespec){.tv_sec = (time_t)(clock_ns / S), .tv_nsec = (long)(clock_ns % S)};
         return 0;
     }
     return (int)syscall(TIME_SYSCALL(clock_gettime), clock, now);
 }
 
-// --- Tools ---------------------------------------------------------------------------------------
+// --- The fixture ---------------------------------------------------------------------------------
 
 static const struct actor_transport_ops fake = {
     .schemes = (const char *const[]){"fake", NULL},
@@ -46,46 +51,47 @@ static const struct actor_transport_ops fake = {
 
 static struct actor_link *node; // its name is "a"
 static struct actor_config *config;
-static struct actor *first, *second; // in "g" and "h"
-static char told[4096];
-static void (*on_tag)(void); // once
+static struct actor *first, *second; // in the groups "g" and "h"
+// One line for each event: the group, the event's name, and the reason if there is one.
+static char event_log[4096];
+static void (*on_tag)(void); // the action for the next `tag`; it is called once
 
-__attribute__((format(printf, 1, 2))) static void note(const char *format, ...)
+__attribute__((format(printf, 1, 2))) static void log_text(const char *format, ...)
 {
-    size_t used = strlen(told);
+    size_t used = strlen(event_log);
     va_list args;
     va_start(args, format);
-    vsnprintf(told + used, sizeof told - used, format, args);
+    vsnprintf(event_log + used, sizeof event_log - used, format, args);
     va_end(args);
 }
 
 static void on_event(void *context, struct actor *actor, const struct actor_event *event)
 {
-    void (*deed)(void) = on_tag;
+    void (*action)(void) = on_tag;
     (void)context;
     (void)actor;
     if (event->type == ACTOR_EVENT_SLOT || event->type == ACTOR_EVENT_ROSTER ||
         event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_UNSTEADY) {
         return;
     }
-    note("%s %s%s%s\n", event->group, actor_event_name(event->type),
-         event->reason != NULL ? " " : "", event->reason != NULL ? event->reason : "");
-    if (event->type == ACTOR_EVENT_TAG && deed != NULL) {
+    log_text("%s %s%s%s\n", event->group, actor_event_name(event->type),
+             event->reason != NULL ? " " : "", event->reason != NULL ? event->reason : "");
+    if (event->type == ACTOR_EVENT_TAG && action != NULL) {
         on_tag = NULL;
-        deed();
-        note("(done)\n");
+        action();
+        log_text("(done)\n");
     }
 }
 
 static void set_up(void)
 {
-    struct actor_link_config *to = actor_link_config_new();
-    actor_link_config_set_url(to, "fake://h"); // before the transport: their order is free
-    actor_link_config_set_transport(to, &fake);
-    actor_link_config_set_name(to, "a");
+    struct actor_link_config *link_config = actor_link_config_new();
+    actor_link_config_set_url(link_config, "fake://h"); // the URL may be set before the transport
+    actor_link_config_set_transport(link_config, &fake);
+    actor_link_config_set_name(link_config, "a");
     clock_ns = 1000 * S;
-    ck_assert_int_eq(actor_link_new(&node, to), ACTOR_OK);
-    actor_link_config_free(to);
+    ck_assert_int_eq(actor_link_new(&node, link_config), ACTOR_OK);
+    actor_link_config_free(link_config);
     config = actor_config_new();
     actor_config_set_group(config, "g");
     ck_assert_int_eq(actor_new(&first, node, config, on_event, NULL), ACTOR_OK);
@@ -101,13 +107,16 @@ static void tear_down(void)
     actor_link_free(node);
 }
 
-// Lets the engines have their timers, in steps of a tenth of a gap.
-static void pass(int64_t span_ns)
+// Advances the clock in steps of a tenth of a gap. Whenever a deadline has passed, runs the timers
+// of all groups.
+static void advance_clock(int64_t span_ns)
 {
     for (int64_t until_ns = clock_ns + span_ns; clock_ns < until_ns; clock_ns += 150 * MS) {
         const struct link_group *next = group_table_earliest(&node->group_table);
         if (next != NULL && next->due_ns <= clock_ns) {
-            opened.host_ops->peer(opened.host, NULL, // it settles
+            // A report about the node's own name has no effect, except that the link runs its
+            // deferred work.
+            opened.host_ops->peer(opened.host, NULL,
                                   &(struct actor_transport_peer){.name = "a", .here = true});
             for (struct link_group *handle = node->group_table.first; handle != NULL;
                  handle = handle->next) {
@@ -120,20 +129,21 @@ static void pass(int64_t span_ns)
     }
 }
 
-// Alone, this node is tagged soon. Returns what is told from then on.
-static const char *lead_and(void (*deed)(void))
+// Runs until the node's turn begins, and calls `action` from the callback of `tag`. Returns the
+// event log, which then has only the events of that last step.
+static const char *call_on_tag(void (*action)(void))
 {
-    on_tag = deed;
+    on_tag = action;
     while (on_tag != NULL) {
-        told[0] = '\0';
-        pass(150 * MS);
+        event_log[0] = '\0';
+        advance_clock(150 * MS);
     }
-    return told;
+    return event_log;
 }
 
-// --- The rows ------------------------------------------------------------------------------------
+// --- Calls from a callback -----------------------------------------------------------------------
 
-static void free_it(void)
+static void free_actor(void)
 {
     actor_free(first);
     first = NULL;
@@ -142,14 +152,14 @@ static void free_it(void)
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("callbacks");
 
-TEST(one_that_frees_its_actor_hears_nothing_more)
+TEST(actor_freed_in_a_callback_gets_no_more_events)
 {
-    ck_assert_str_eq(lead_and(free_it), "g tag\n(done)\n");
+    ck_assert_str_eq(call_on_tag(free_actor), "g tag\n(done)\n");
     ck_assert(!link_has_group(node, "g"));
     ck_assert_int_eq(actor_new(&first, node, config, on_event, NULL), ACTOR_OK);
 }
 
-static void block(void)
+static void block_for_20_s(void)
 {
     ck_assert(actor_may_act(first, ACTOR_ROLE_TURN, 0));
     clock_ns += 20 * S;
@@ -157,11 +167,11 @@ static void block(void)
     ck_assert_int_eq(actor_tagged_until(first), 0);
 }
 
-TEST(one_that_blocks_has_no_turn_when_that_is_over)
+TEST(callback_that_blocks_past_the_turn_loses_the_turn)
 {
-    lead_and(block);
-    pass(S);
-    ck_assert_str_eq(told, "g tag\n(done)\ng untag suspend\n");
+    call_on_tag(block_for_20_s);
+    advance_clock(S);
+    ck_assert_str_eq(event_log, "g tag\n(done)\ng untag suspend\n");
 }
 
 static void disable(void)
@@ -173,9 +183,9 @@ static void disable(void)
     ck_assert_uint_eq(actor_role(first) & (ACTOR_ROLE_TURN | ACTOR_ROLE_STEADY), 0);
 }
 
-TEST(one_that_disables_has_no_turn_at_once)
+TEST(disabling_in_a_callback_ends_the_roles_at_once)
 {
-    ck_assert_str_eq(lead_and(disable), "g tag\n(done)\ng untag disabled\n");
+    ck_assert_str_eq(call_on_tag(disable), "g tag\n(done)\ng untag disabled\n");
 }
 
 static void disable_and_enable(void)
@@ -191,19 +201,19 @@ static void enable_and_disable(void)
     ck_assert_int_eq(actor_disable(first), ACTOR_OK);
 }
 
-// In their order: both are carried out.
+// The node first loses its turn, and later takes another, so both requests were carried out.
 TEST(requests_are_carried_out_in_the_order_of_the_calls)
 {
-    ck_assert_str_eq(lead_and(disable_and_enable), "g tag\n(done)\ng untag disabled\n");
-    pass(30 * S);
-    ck_assert_ptr_nonnull(strstr(strstr(told, "untag disabled\n"), "\ng tag\n"));
+    ck_assert_str_eq(call_on_tag(disable_and_enable), "g tag\n(done)\ng untag disabled\n");
+    advance_clock(30 * S);
+    ck_assert_ptr_nonnull(strstr(strstr(event_log, "untag disabled\n"), "\ng tag\n"));
 }
 
-TEST(the_last_of_two_that_contradict_stands)
+TEST(enable_then_disable_leaves_the_node_disabled)
 {
-    ck_assert_str_eq(lead_and(enable_and_disable), "g tag\n(done)\ng untag disabled\n");
-    pass(30 * S);
-    ck_assert_str_eq(told, "g tag\n(done)\ng untag disabled\n");
+    ck_assert_str_eq(call_on_tag(enable_and_disable), "g tag\n(done)\ng untag disabled\n");
+    advance_clock(30 * S);
+    ck_assert_str_eq(event_log, "g tag\n(done)\ng untag disabled\n");
 }
 
 static void change_parameters(void)
@@ -218,23 +228,24 @@ static void change_parameters(void)
     ck_assert_int_eq(params.cycle_ns, 10 * S);
 }
 
-TEST(one_that_changes_parameters_is_told_them)
+TEST(parameters_set_in_a_callback_apply_after_it_returns)
 {
     struct actor_params params;
-    ck_assert_str_eq(lead_and(change_parameters), "g tag\n(done)\ng setup\n");
+    ck_assert_str_eq(call_on_tag(change_parameters), "g tag\n(done)\ng setup\n");
     ck_assert_int_eq(actor_params(first, &params), ACTOR_OK);
     ck_assert_int_eq(params.cycle_ns, 20 * S);
 }
 
-static void join_another(void)
+static void join_second_group(void)
 {
     actor_config_set_group(config, "h");
     ck_assert_int_eq(actor_new(&second, node, config, on_event, NULL), ACTOR_OK);
 }
 
-TEST(one_that_joins_a_group_is_told_of_it_later)
+TEST(group_joined_in_a_callback_emits_its_events_afterwards)
 {
-    ck_assert_str_eq(lead_and(join_another), "g tag\n(done)\nh setup\nh link-up\nh settling\n");
+    ck_assert_str_eq(call_on_tag(join_second_group),
+                     "g tag\n(done)\nh setup\nh link-up\nh settling\n");
 }
 
 static void shut_down(void)
@@ -242,14 +253,14 @@ static void shut_down(void)
     actor_link_shutdown(node);
 }
 
-TEST(one_that_shuts_down_ends_its_turn_and_then_the_loop)
+TEST(shutdown_in_a_callback_ends_the_turn_and_then_the_loop)
 {
-    ck_assert_str_eq(lead_and(shut_down), "g tag\n(done)\ng untag stop\n");
+    ck_assert_str_eq(call_on_tag(shut_down), "g tag\n(done)\ng untag stop\n");
     ck_assert_int_eq(actor_link_run(node), ACTOR_OK);
     ck_assert_int_eq(actor_new(&second, node, config, on_event, NULL), ACTOR_ESTATE);
 }
 
-static void run_inside(void)
+static void try_to_run_the_loop(void)
 {
     const struct actor_event *event;
     ck_assert_int_eq(actor_link_run(node), ACTOR_ESTATE);
@@ -259,9 +270,9 @@ static void run_inside(void)
     ck_assert_int_eq(actor_link_next(node, &event, -1), ACTOR_ESTATE);
 }
 
-TEST(no_second_loop_runs_inside)
+TEST(callback_cannot_run_a_nested_loop)
 {
-    ck_assert_str_eq(lead_and(run_inside), "g tag\n(done)\n");
+    ck_assert_str_eq(call_on_tag(try_to_run_the_loop), "g tag\n(done)\n");
 }
 
 static void free_link(void)
@@ -269,21 +280,21 @@ static void free_link(void)
     actor_link_free(node);
 }
 
-TEST(a_link_that_is_freed_inside_ends_the_process, .signal = SIGABRT)
+TEST(freeing_the_link_in_a_callback_aborts, .signal = SIGABRT)
 {
-    lead_and(free_link);
+    call_on_tag(free_link);
 }
 
-TEST(a_link_that_is_freed_before_its_actors_ends_the_process, .signal = SIGABRT)
+TEST(freeing_the_link_before_its_actors_aborts, .signal = SIGABRT)
 {
     actor_link_free(node);
 }
 
-// --- May act -------------------------------------------------------------------------------------
+// --- actor_may_act() -----------------------------------------------------------------------------
 
-static int64_t turn_until_ns; // as the last event has told
+static int64_t turn_until_ns; // the end of the turn, according to the last event
 
-static void note_turn(void *context, struct actor *actor, const struct actor_event *event)
+static void record_end_of_turn(void *context, struct actor *actor, const struct actor_event *event)
 {
     (void)context;
     (void)actor;
@@ -293,7 +304,7 @@ static void note_turn(void *context, struct actor *actor, const struct actor_eve
     }
 }
 
-static void hear_b(void)
+static void receive_vers_from_b(void)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     struct message vers = {.type = MESSAGE_VERS, .nonce = 7, .params = params_default};
@@ -301,12 +312,12 @@ static void hear_b(void)
     opened.host_ops->message(opened.host, "g", packet, codec_encode(&vers, packet, sizeof packet));
 }
 
-// One of the things that end a turn, and the clock, by chance.
-static void meddle(int number)
+// Depending on the random `number`, does something that can end a turn, or just lets time pass.
+static void disturb(int number)
 {
     switch (number % 11) {
     case 0:
-        clock_ns += (int64_t)(number % 7) * 3 * S; // the process was stopped
+        clock_ns += (int64_t)(number % 7) * 3 * S; // as if the process had been suspended
         break;
     case 1:
         opened.host_ops->down(opened.host, "a cable");
@@ -314,7 +325,7 @@ static void meddle(int number)
         opened.host_ops->up(opened.host);
         break;
     case 2:
-        hear_b();
+        receive_vers_from_b();
         if (actor_hand_over(first, "b") == ACTOR_OK) {
             ck_assert(!actor_may_act(first, ACTOR_ROLE_TURN, 0));
         }
@@ -325,42 +336,43 @@ static void meddle(int number)
         ck_assert_int_eq(actor_enable(first), ACTOR_OK);
         break;
     default:
-        pass((number % 5) * S);
+        advance_clock((number % 5) * S);
     }
 }
 
-TEST(it_never_may_act_after_its_turn)
+TEST(may_act_never_allows_work_beyond_the_end_of_the_turn)
 {
     enum { TRIES = 10000 };
-    int found = 0;
-    uint32_t chance = 1;
-    first->listener.on_event = note_turn;
+    int allowed_count = 0;
+    uint32_t random_state = 1;
+    first->listener.on_event = record_end_of_turn;
     for (int i = 0; i < TRIES; i++) {
-        chance = chance * 1664525 + 1013904223;
-        if (chance >> 28 == 0) {
-            meddle((int)(chance >> 8 & 0xffff));
+        random_state = random_state * 1664525 + 1013904223;
+        if (random_state >> 28 == 0) {
+            disturb((int)(random_state >> 8 & 0xffff));
         } else {
-            pass(S / 2);
+            advance_clock(S / 2);
         }
-        int64_t span_ns = (int64_t)(chance >> 20) * MS, before_ns = clock_ns;
-        bool may = actor_may_act(first, ACTOR_ROLE_TURN, span_ns);
-        found += may;
-        ck_assert(!may || before_ns + span_ns < turn_until_ns);
+        int64_t span_ns = (int64_t)(random_state >> 20) * MS, before_ns = clock_ns;
+        bool may_act = actor_may_act(first, ACTOR_ROLE_TURN, span_ns);
+        allowed_count += may_act;
+        ck_assert(!may_act || before_ns + span_ns < turn_until_ns);
     }
-    ck_assert_int_gt(found, TRIES / 20);
+    ck_assert_int_gt(allowed_count, TRIES / 20);
 }
 
-TEST(roles_are_asked_for_together)
+TEST(may_act_requires_all_given_roles_and_valid_arguments)
 {
-    lead_and(run_inside);
+    call_on_tag(try_to_run_the_loop);
     ck_assert(actor_may_act(first, ACTOR_ROLE_TURN, S));
     ck_assert(!actor_may_act(first, ACTOR_ROLE_TURN, 100 * S));
-    ck_assert(!actor_may_act(first, ACTOR_ROLE_TURN | ACTOR_ROLE_INDEX, 0)); // it has none yet
-    pass(60 * S);
+    ck_assert(!actor_may_act(first, ACTOR_ROLE_TURN | ACTOR_ROLE_INDEX, 0)); // no index yet
+    advance_clock(60 * S);
     ck_assert(actor_may_act(first, ACTOR_ROLE_STEADY | ACTOR_ROLE_INDEX, 0));
-    for (int second = 0; second < 30; second++) { // the default lease keeps the margin of 0.2.0
+    // The default lease must always leave at least 10 s, as it did in release 0.2.0.
+    for (int second = 0; second < 30; second++) {
         ck_assert(actor_may_act(first, ACTOR_ROLE_STEADY, 10 * S));
-        pass(S);
+        advance_clock(S);
     }
     ck_assert(!actor_may_act(first, 0, 0));
     ck_assert(!actor_may_act(first, 8, 0));
@@ -370,10 +382,10 @@ TEST(roles_are_asked_for_together)
 
 // --- The end of a loop ---------------------------------------------------------------------------
 
-TEST(run_returns_what_has_ended_it)
+TEST(run_returns_an_error_when_the_transport_stops_by_itself)
 {
-    told[0] = '\0';
+    event_log[0] = '\0';
     opened.host_ops->closed(opened.host); // the transport gives up by itself
     ck_assert_int_eq(actor_link_run(node), ACTOR_EIO);
-    ck_assert_ptr_nonnull(strstr(told, "link-down the transport has stopped unexpectedly"));
+    ck_assert_ptr_nonnull(strstr(event_log, "link-down the transport has stopped unexpectedly"));
 }

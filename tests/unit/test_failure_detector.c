@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Tests presence: hints and what they change (H1), the process that a hint speaks of (H1), the
-// events (H4), the good-bye (J2), and nodes that are forgotten although a transport knows of them
-// (H4).
+// Tests how a node learns that other nodes have joined or left: from presence notifications, in
+// which the transport reports a node as present or gone (H1), from messages and timeouts (H4), and
+// from the `left` that a node sends when it stops (J2). The rules are in doc/protocol/beacons.md.
+//
+// Each test drives one engine, the node m, through script.h, which also explains the transcripts.
+// Times are in seconds, with a cycle of 10 s and a gap of 1.5 s. A history such as "h k m" lists
+// the latest senders, newest first. Its first node is the head, and its last node sends next. A
+// nonce is the number that identifies one process of a node.
 
 #include "harness/test.h"
 #include "script.h"
@@ -24,19 +29,20 @@ static void tear_down(void)
     script_free(s);
 }
 
-// --- Situations to begin with ------------------------------------------------------------------
+// --- Starting states ---------------------------------------------------------------------------
 
-// h took its turn at 2, after k, which is ours as well. m is the last of the ring: it speaks
-// at 10.5.
-static void follows_h(double now)
+// h and k run actord, and h sends the beacon "h k m" at 2 s. m is last in that history, so its own
+// beacon is due at 10.5 s. Runs until `now`.
+static void given_h_is_head_at(double now)
 {
     join(s, "hk", hear_ping, 0, "h k m");
     at(s, now);
     forget(s);
 }
 
-// Alone since 4.75, and members are shown.
-static void alone_at(double now)
+// m is alone, and sends its first beacon at 4.75 s. The transcript includes joins and leaves. Runs
+// until `now`.
+static void given_alone_at(double now)
 {
     at(s, 1);
     link_up(s);
@@ -45,8 +51,9 @@ static void alone_at(double now)
     forget(s);
 }
 
-// When m speaks first, until then; 0: it does not.
-static double beacon_by(double until)
+// Runs until `until`. Returns the time of m's first beacon in the transcript, or 0 if there is
+// none.
+static double first_beacon_until(double until)
 {
     at(s, until);
     for (const char *line = transcript(s); *line != '\0'; line = strchr(line, '\n') + 1) {
@@ -57,108 +64,110 @@ static double beacon_by(double until)
     return 0;
 }
 
-#define ck_speaks_at(seconds) ck_assert_double_eq_tol(beacon_by((seconds) + 2), seconds, 0.0005)
+#define expect_beacon_at(seconds) \
+    ck_assert_double_eq_tol(first_beacon_until((seconds) + 2), seconds, 0.0005)
 
-// --- H1: hints ---------------------------------------------------------------------------------
+// --- H1: presence notifications ----------------------------------------------------------------
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("H1: hints");
 
-// m is at place 2 of the line, k and n are before it.
+// The schedule is n, k, m. Each row lists the nodes that are gone, and the time of m's beacon.
 static const struct {
     const char *gone;
     double at;
-} lines[] = {
-    {"", 15},     // 2 gap after the cycle
-    {"k", 14.25}, // 1.5 gap
-    {"kn", 10.5}, // cycle - gap
+} schedules[] = {
+    {"", 15},     // position 2: cycle + 2 gap after h's beacon
+    {"k", 14.25}, // position 1: cycle + 1.5 gap
+    {"kn", 10.5}, // position 0: cycle - gap
 };
 
-TEST(h1_who_is_gone_has_no_place_in_the_line, .loops = COUNT(lines))
+TEST(h1_schedule_skips_gone_nodes, .loops = COUNT(schedules))
 {
     join(s, "hkn", hear_ping, 0, "h m k n");
     at(s, 4);
-    for (const char *name = lines[_i].gone; *name != '\0'; name++) {
+    for (const char *name = schedules[_i].gone; *name != '\0'; name++) {
         gone(s, (char[]){*name, '\0'});
     }
-    ck_speaks_at(lines[_i].at);
+    expect_beacon_at(schedules[_i].at);
 }
 
-TEST(h1_who_is_back_has_its_place_again)
+TEST(h1_returned_node_regains_its_position_in_the_schedule)
 {
     join(s, "hk", hear_ping, 0, "h m k");
     gone(s, "k");
     at(s, 4);
     here(s, "k", 5);
-    ck_speaks_at(14.25);
+    expect_beacon_at(14.25);
 }
 
-// z would be expected before m, which stands on the ring's end.
+// z is outside the ring and is expected to enter it (E1), so z sends before m unless z is gone.
 static const struct {
-    bool before, within; // the slot
+    bool gone_before_slot, gone_within_slot;
     double at;
-} expected[] = {{false, false, 14.25}, {true, false, 10.5}, {false, true, 10.5}};
+} outsider_cases[] = {{false, false, 14.25}, {true, false, 10.5}, {false, true, 10.5}};
 
-TEST(h1_who_is_gone_is_not_expected, .loops = COUNT(expected))
+TEST(h1_gone_outsider_is_not_expected_to_send, .loops = COUNT(outsider_cases))
 {
     at(s, 1);
     link_up(s);
     hear_vers(s, "a", 5);
     hear_vers(s, "z", 5);
-    if (expected[_i].before) {
+    if (outsider_cases[_i].gone_before_slot) {
         gone(s, "z");
     }
     at(s, 2);
     hear_ping(s, 0, "a m");
     at(s, 8);
-    if (expected[_i].within) {
+    if (outsider_cases[_i].gone_within_slot) {
         gone(s, "z");
     }
-    ck_speaks_at(expected[_i].at);
+    expect_beacon_at(outsider_cases[_i].at);
 }
 
-TEST(h1_nor_are_those_behind_it_kept_waiting)
+TEST(h1_gone_nodes_do_not_delay_the_next_beacon)
 {
     at(s, 1);
     link_up(s);
     hear_vers(s, "a", 5);
     hear_vers(s, "z", 5);
-    hear_vers(s, "v", 5); // by their hashes: a z v m
+    hear_vers(s, "v", 5); // the order of entry, by the names' hashes, is a z v m
     gone(s, "z");
     gone(s, "v");
     at(s, 2);
     hear_ping(s, 0, "a");
-    ck_speaks_at(10.5);
+    expect_beacon_at(10.5);
 }
 
-// x is heard at 7, and m, which spoke at 4.75 and 13.08, goes on early only when it is alone.
+// m sends beacons at 4.75 s and 13.08 s, and receives a message from x at 7 s. m sends its third
+// beacon early, to renew its turn, only if it is alone again (D2).
 static const struct {
     bool gone;
     double at;
-} alone[] = {{false, 27.13}, {true, 21.41}};
+} renewals[] = {{false, 27.13}, {true, 21.41}};
 
-TEST(h1_who_is_gone_does_not_keep_a_node_from_being_alone, .loops = COUNT(alone))
+TEST(h1_node_is_alone_once_the_only_other_node_is_gone, .loops = COUNT(renewals))
 {
-    alone_at(7);
+    given_alone_at(7);
     hear_vers(s, "x", 5);
     at(s, 9);
-    if (alone[_i].gone) {
+    if (renewals[_i].gone) {
         gone(s, "x");
     }
     at(s, 14);
     forget(s);
-    ck_speaks_at(alone[_i].at);
+    expect_beacon_at(renewals[_i].at);
 }
 
-// A slot that nobody opens is noticed by its missing beacon.
-TEST(h1_without_a_hint_all_is_as_ever)
+// k is due at 10.5 s. Without a notification, only the missing beacon shows that k has failed.
+TEST(h1_silent_node_keeps_its_position_without_a_notification)
 {
     join(s, "hk", hear_ping, 0, "h m k");
-    ck_speaks_at(14.25);
+    expect_beacon_at(14.25);
 }
 
-// The hint comes when k has followed h already.
-TEST(h1_a_hint_about_a_former_head_hands_nothing_over)
+// The notification about h arrives after k has taken over the turn.
+TEST(h1_loss_of_a_former_head_causes_no_failover)
 {
     join(s, "hk", hear_ping, 0, "h m k");
     script_show_members(s);
@@ -172,33 +181,33 @@ TEST(h1_a_hint_about_a_former_head_hands_nothing_over)
     expect(s, "6.000 leave h lost\n");
 }
 
-TEST(h1_of_one_that_nobody_has_heard_of_it_is_nothing)
+TEST(h1_notifications_about_unknown_nodes_and_the_own_name_are_ignored)
 {
-    follows_h(4);
+    given_h_is_head_at(4);
     script_show_members(s);
     gone(s, "q");
     hear_left(s, "q", 7);
-    gone(s, "m"); // itself
+    gone(s, "m"); // m's own name
     here(s, "m", 1000);
     at(s, 10);
     expect(s, "");
 }
 
-// --- H1: of which process ----------------------------------------------------------------------
+// --- H1: which process a notification is about -------------------------------------------------
 
 CASE("H1: of which process");
 
-static void it_says_who_it_is(void)
+static void h_sends_nonce_6(void)
 {
     hear_vers(s, "h", 6);
 }
 
-static void it_is_hinted_of(void)
+static void transport_reports_nonce_6(void)
 {
     here(s, "h", 6);
 }
 
-static void nothing_is_known(void)
+static void transport_reports_no_nonce(void)
 {
     here(s, "h", 0);
 }
@@ -208,42 +217,45 @@ static void nothing_happens(void)
 }
 
 static const struct {
-    void (*know)(void);
+    void (*prepare)(void);
     uint64_t gone;
     bool counts;
 } processes[] = {
-    {nothing_happens, 5, true},    {nothing_happens, 6, false},  {nothing_happens, 0, true},
-    {it_says_who_it_is, 5, false}, {it_says_who_it_is, 6, true}, {it_is_hinted_of, 5, false},
-    {it_is_hinted_of, 6, true},    {nothing_is_known, 6, true},
+    {nothing_happens, 5, true},           {nothing_happens, 6, false},
+    {nothing_happens, 0, true},           {h_sends_nonce_6, 5, false},
+    {h_sends_nonce_6, 6, true},           {transport_reports_nonce_6, 5, false},
+    {transport_reports_nonce_6, 6, true}, {transport_reports_no_nonce, 6, true},
 };
 
-// h is known by its nonce 5 at first.
-TEST(h1_a_hint_about_another_process_is_dropped, .loops = COUNT(processes))
+// m first knows h by the nonce 5, which the row's `prepare` may replace. Then the process with the
+// nonce `gone` is reported gone; 0 means that the report has no nonce.
+TEST(h1_notification_about_another_process_is_ignored, .loops = COUNT(processes))
 {
-    follows_h(3);
+    given_h_is_head_at(3);
     script_show_members(s);
-    processes[_i].know();
+    processes[_i].prepare();
     at(s, 5);
     forget(s);
     gone_process(s, "h", processes[_i].gone);
     ck_assert(has_line(transcript(s), "leave h lost") == processes[_i].counts);
-    ck_assert_double_eq(beacon_by(5.1), 0); // it was in that step, or is not at all
-    ck_assert_double_eq_tol(beacon_by(12), processes[_i].counts ? 0 : 10.5, 0.0005);
+    ck_assert_double_eq(first_beacon_until(5.1), 0); // a failover would have been immediate
+    ck_assert_double_eq_tol(first_beacon_until(12), processes[_i].counts ? 0 : 10.5, 0.0005);
 }
 
-TEST(h1_so_is_the_good_bye_of_another, .loops = COUNT(processes))
+TEST(h1_left_from_another_process_is_ignored, .loops = COUNT(processes))
 {
-    follows_h(3);
+    given_h_is_head_at(3);
     script_show_members(s);
-    processes[_i].know();
+    processes[_i].prepare();
     at(s, 4);
     forget(s);
     hear_left(s, "h", processes[_i].gone);
-    bool counts = processes[_i].counts && processes[_i].gone != 0; // M1: a set and nothing else
+    // A `vers` without a nonce carries only parameters (X1), so its `left` has no effect.
+    bool counts = processes[_i].counts && processes[_i].gone != 0;
     ck_assert(has_line(transcript(s), "leave h left") == counts);
 }
 
-TEST(h1_of_a_python_node_every_hint_counts)
+TEST(h1_python_node_is_gone_whichever_process_is_reported)
 {
     join(s, "k", hear_ping, 0, "h k m");
     hear_init(s, "h");
@@ -254,89 +266,89 @@ TEST(h1_of_a_python_node_every_hint_counts)
     expect(s, "9.500 leave h lost\n");
 }
 
-// Its `vers` is on the way before it has gone, and counts as in flight (H1); that of the process
-// that comes in its place does not.
+// A `vers` arrives half a second after process 5 of k was reported gone. If it is from that
+// process, it may have been in flight, and proves nothing. If it is from a new process, k has
+// returned.
 static const struct {
     uint64_t nonce;
-    const char *said;
+    const char *events;
 } in_flight[] = {{5, ""}, {6, "4.500 join k returned\n"}};
 
-TEST(h1_a_process_that_comes_in_its_place_is_there, .loops = COUNT(in_flight))
+TEST(h1_only_a_new_process_rejoins_within_a_gap_of_the_loss, .loops = COUNT(in_flight))
 {
-    follows_h(4);
+    given_h_is_head_at(4);
     script_show_members(s);
     gone_process(s, "k", 5);
     at(s, 4.5);
     forget(s);
     hear_vers(s, "k", in_flight[_i].nonce);
-    expect(s, in_flight[_i].said);
+    expect(s, in_flight[_i].events);
 }
 
 // --- H4: members -------------------------------------------------------------------------------
 
 CASE("H4: members");
 
-static void hear_its_vers(void)
+static void x_sends_vers(void)
 {
     hear_vers(s, "x", 5);
 }
 
-static void hear_its_init(void)
+static void x_sends_init(void)
 {
     hear_init(s, "x");
 }
 
-static void hear_its_beacon(void)
+static void x_sends_beacon(void)
 {
     hear_ping(s, 0, "x m");
 }
 
-static void be_hinted_of(void)
+static void x_is_reported_present(void)
 {
     here(s, "x", 5);
 }
 
-static void hear_a_hist_about_it(void)
+static void hist_names_x(void)
 {
     hear_hist(s, 0, "x m");
 }
 
-static void hear_it_named(void)
+static void beacon_of_a_names_x(void)
 {
     hear_ping(s, 0, "a x m");
 }
 
-static void hear_its_good_bye(void)
+static void x_sends_left(void)
 {
     hear_left(s, "x", 5);
 }
 
-static void be_told_that_it_is_gone(void)
+static void x_is_reported_gone(void)
 {
     gone(s, "x");
 }
 
 static const struct {
-    void (*know)(void);
+    void (*prepare)(void);
     bool joins;
-} ways_in[] = {
-    {hear_its_vers, true},         {hear_its_init, true},
-    {hear_its_beacon, true},       {be_hinted_of, true},
-    {hear_a_hist_about_it, false}, {hear_it_named, false},
-    {hear_its_good_bye, false},    {be_told_that_it_is_gone, false},
+} first_contacts[] = {
+    {x_sends_vers, true},          {x_sends_init, true},        {x_sends_beacon, true},
+    {x_is_reported_present, true}, {hist_names_x, false},       {beacon_of_a_names_x, false},
+    {x_sends_left, false},         {x_is_reported_gone, false},
 };
 
-TEST(h4_a_member_is_who_was_heard_or_hinted_of, .loops = COUNT(ways_in))
+TEST(h4_node_joins_by_its_own_message_or_a_notification, .loops = COUNT(first_contacts))
 {
-    alone_at(7);
-    ways_in[_i].know();
+    given_alone_at(7);
+    first_contacts[_i].prepare();
     const char *text = transcript(s);
-    ck_assert_msg(has_line(text, "join x new") == ways_in[_i].joins, "%s", text);
+    ck_assert_msg(has_line(text, "join x new") == first_contacts[_i].joins, "%s", text);
 }
 
-TEST(h4_it_joins_once)
+TEST(h4_member_joins_only_once)
 {
-    alone_at(7);
+    given_alone_at(7);
     hear_vers(s, "x", 5);
     forget(s);
     hear_vers(s, "x", 5);
@@ -345,31 +357,33 @@ TEST(h4_it_joins_once)
 }
 
 static const struct {
-    void (*go)(void);
+    void (*depart)(void);
     const char *leaves;
-} ways_out[] = {
-    {hear_its_good_bye, "9.000 leave x left\n"},
-    {be_told_that_it_is_gone, "9.000 leave x lost\n"},
+} departures[] = {
+    {x_sends_left, "9.000 leave x left\n"},
+    {x_is_reported_gone, "9.000 leave x lost\n"},
 };
 
-TEST(h4_it_leaves_for_a_reason_once_and_may_return, .loops = COUNT(ways_out))
+TEST(h4_member_leaves_once_with_a_reason_and_can_return, .loops = COUNT(departures))
 {
-    alone_at(7);
+    given_alone_at(7);
     hear_vers(s, "x", 5);
     at(s, 9);
     forget(s);
-    ways_out[_i].go();
-    expect(s, ways_out[_i].leaves);
-    hear_its_good_bye();
-    be_told_that_it_is_gone();
+    departures[_i].depart();
+    expect(s, departures[_i].leaves);
+    x_sends_left();
+    x_is_reported_gone();
     expect(s, "");
     at(s, 10.5); // a gap later
     here(s, "x", 5);
     expect(s, "10.500 join x returned\n");
 }
 
-// b enters, and from then on z is expected in every other slot.
-static void let_z_be_silent(int hints)
+// a and b take turns, while z misses the slots in which it is expected to enter the ring (E1).
+// Before that, the transport reports z as present `notifications` times; with 2, it reports z as
+// gone in between.
+static void let_z_miss_its_turns(int notifications)
 {
     at(s, 1);
     link_up(s);
@@ -377,10 +391,10 @@ static void let_z_be_silent(int hints)
     hear_vers(s, "a", 5);
     hear_vers(s, "b", 5);
     hear_vers(s, "z", 5);
-    if (hints > 0) {
+    if (notifications > 0) {
         here(s, "z", 5);
     }
-    if (hints > 1) {
+    if (notifications > 1) {
         gone_process(s, "z", 5);
         here(s, "z", 5);
     }
@@ -395,23 +409,23 @@ static void let_z_be_silent(int hints)
     }
 }
 
-// Told to be there not at all, once, and again after it had gone.
-// A broker's record does not keep a member that answers no question.
+// A notification keeps z a member. With `lingers`, the transport's presence records may be
+// outdated, as on a broker. m then asks z, and z expires because it does not respond.
 static const struct {
-    int hints;
+    int notifications;
     bool lingers, leaves;
-} hinted_of[] = {
+} silent_members[] = {
     {0, false, true}, {1, false, false}, {1, true, true}, {2, false, false}, {2, true, true}};
 
-TEST(h4_who_was_expected_twice_in_vain_expires_unless_a_transport_knows_of_it,
-     .loops = COUNT(hinted_of))
+TEST(h4_member_expires_after_two_missed_turns_unless_reliably_reported,
+     .loops = COUNT(silent_members))
 {
-    script_config(s)->lingers = hinted_of[_i].lingers;
-    let_z_be_silent(hinted_of[_i].hints);
-    ck_assert(has_line(transcript(s), "leave z expired") == hinted_of[_i].leaves);
+    script_config(s)->lingers = silent_members[_i].lingers;
+    let_z_miss_its_turns(silent_members[_i].notifications);
+    ck_assert(has_line(transcript(s), "leave z expired") == silent_members[_i].leaves);
 }
 
-// Ignoring the message as in flight would make x take m for one-way (F6).
+// If m ignored x's message as one that was in flight, x would take m for one-way (F6).
 TEST(h4_a_member_that_a_lone_node_expired_returns_at_once)
 {
     script_config(s)->has_roster = true;
@@ -427,43 +441,42 @@ TEST(h4_a_member_that_a_lone_node_expired_returns_at_once)
     expect_line(s, "join x returned");
 }
 
-TEST(h4_who_has_expired_returns_when_it_is_heard)
+TEST(h4_expired_member_returns_with_its_next_message)
 {
-    let_z_be_silent(0);
+    let_z_miss_its_turns(0);
     forget(s);
     hear_vers(s, "z", 5);
     expect_line(s, "join z returned");
 }
 
-static void hear_that_it_cannot_lead(void)
+static void x_is_not_ready(void)
 {
-    hear_unready(s, "x"); // so that it is never expected
+    hear_unready(s, "x"); // x is then never expected to send, and so misses no turn
 }
 
-// Two are known: after 2 * (2 + 2) * 5 turns of up to 13.75.
+// With two known nodes, m forgets x after 2 * (2 + 2) * 5 periods of 13.75 s.
 static const struct {
-    void (*know)(void);
+    void (*prepare)(void);
     bool leaves;
-} forgotten[] = {{hear_that_it_cannot_lead, true}, {be_hinted_of, false}};
+} forgotten[] = {{x_is_not_ready, true}, {x_is_reported_present, false}};
 
-TEST(h4_so_does_who_is_forgotten, .loops = COUNT(forgotten))
+TEST(h4_long_unseen_member_expires_unless_the_transport_reports_it, .loops = COUNT(forgotten))
 {
-    alone_at(7);
-    forgotten[_i].know();
+    given_alone_at(7);
+    forgotten[_i].prepare();
     at(s, 7 + 40 * 13.75);
     ck_assert_ptr_null(strstr(transcript(s), "leave"));
     at(s, 7 + 41 * 13.75 + 10);
     ck_assert(has_line(transcript(s), "leave x expired") == forgotten[_i].leaves);
 }
 
-// --- H4: who is remembered ----------------------------------------------------------------------
+// --- H4: which nodes are remembered -------------------------------------------------------------
 
 CASE("H4: who is remembered");
 
-// For as long as the transport knows of it.
-TEST(h4_who_is_hinted_of_is_not_forgotten)
+TEST(h4_node_is_remembered_while_the_transport_reports_it)
 {
-    alone_at(7);
+    given_alone_at(7);
     here(s, "x", 5);
     at(s, 2000);
     forget(s);
@@ -472,81 +485,81 @@ TEST(h4_who_is_hinted_of_is_not_forgotten)
     at(s, 4000);
     here(s, "x", 5);
     at(s, 4000.1);
-    expect_line(s, "join x new"); // forgotten meanwhile
+    expect_line(s, "join x new"); // not "returned", because m has forgotten x
 }
 
-// --- J2: the good-bye --------------------------------------------------------------------------
+// --- J2: a node that stops sends `left` --------------------------------------------------------
 
 CASE("J2: the good-bye");
 
-TEST(j2_a_node_that_ends_says_so)
+TEST(j2_stopping_node_ends_its_turn_and_sends_left)
 {
-    alone_at(7);
+    given_alone_at(7);
     stop(s);
     expect(s, "7.000 untag stop\n"
               "7.000 > vers left\n");
     ck_assert(!sent_ready(s));
 }
 
-static void listen(void)
+static void given_connected(void)
 {
     at(s, 1);
     link_up(s);
 }
 
-static void listen_only(void)
+static void given_disabled(void)
 {
-    listen();
+    given_connected();
     at(s, 6);
     enable(s, false);
 }
 
-static void have_no_link(void)
+static void given_disconnected(void)
 {
-    listen();
+    given_connected();
     at(s, 6);
     link_down(s);
 }
 
-static void have_no_name(void)
+static void given_name_is_taken(void)
 {
-    listen();
+    given_connected();
     hear_vers(s, "m", 5);
 }
 
-static void be_stopped(void)
+static void given_stopped(void)
 {
-    listen();
+    given_connected();
     stop(s);
 }
 
-static void never_have_had_a_link(void)
+static void given_never_connected(void)
 {
 }
 
 static const struct {
-    void (*be)(void);
-    bool says;
+    void (*given)(void);
+    bool sends_left;
 } endings[] = {
-    {listen, true},        {listen_only, true},
-    {have_no_link, false}, {have_no_name, false}, // J5
-    {be_stopped, false},   {never_have_had_a_link, false},
+    {given_connected, true},     {given_disabled, true},
+    {given_disconnected, false}, {given_name_is_taken, false}, // J5
+    {given_stopped, false},      {given_never_connected, false},
 };
 
-TEST(j2_whoever_has_a_link_and_a_name_does, .loops = COUNT(endings))
+TEST(j2_left_is_sent_only_by_a_connected_node_that_owns_its_name, .loops = COUNT(endings))
 {
-    endings[_i].be();
+    endings[_i].given();
     forget(s);
     stop(s);
-    ck_assert(has_line(transcript(s), "> vers left") == endings[_i].says);
+    ck_assert(has_line(transcript(s), "> vers left") == endings[_i].sends_left);
     at(s, 100);
     expect(s, "");
 }
 
-// J5: its nonce tells it apart from my own.
-TEST(j2_the_good_bye_of_a_rival_is_not_mine)
+// Another process named m stops. Its nonce shows that the `left` is not an echo of m's own (J5).
+TEST(j2_left_from_a_process_of_the_same_name_does_not_end_the_turn)
 {
-    alone_at(7);
+    given_alone_at(7);
     hear_left(s, "m", 2000);
     at(s, 8);
     expect(s, "7.000 ! from another node of this node's name\n"
@@ -555,15 +568,15 @@ TEST(j2_the_good_bye_of_a_rival_is_not_mine)
     ck_assert(is_tagged(s));
 }
 
-// --- Nodes of older rules ----------------------------------------------------------------------
+// --- O1: nodes with an older protocol version --------------------------------------------------
 
 CASE("O1: unsupported releases");
 
-// Release 0.2.0 sends version 3, and earlier ones less or none.
+// Release 0.2.0 sends protocol version 3, and earlier releases send a lower version or none.
 TEST(o1_old_release_is_logged_once, .loops = 4)
 {
     const uint32_t rules = (uint32_t)_i;
-    alone_at(8);
+    given_alone_at(8);
     hear_older(s, "o", rules);
     expect(s, "8.000   O1: o\n"
               "8.000 join o new\n");
