@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: MIT
-// The settled roster: views (S1), the index (S2), and what gives it up. With the defaults the
-// settle time is 16.92 s, and an index lapses 15.25 s after it was last confirmed.
+// Tests member lists (S1) and the index (S2); the rules are in doc/protocol/beacons.md. The turn
+// holder publishes a numbered list of the members, in a `view` message. When nothing has changed
+// for the settle time, it marks the list as settled. Each member then takes its position in the
+// list as its index (the event `settled`), until a change or a timeout ends that index
+// (`settling`).
+//
+// Each test drives one engine, the node m, through script.h, which also explains the transcripts.
+// "> view 8 by m: m a" means that m sends list 8, first published by m, with the members m and a.
+// "settled 2/3" means index 2 of 3. Times are in seconds. With the default cycle and gap, the
+// settle time is 16.92 s, and an index expires 15.25 s after the last settled list.
 
 #include "harness/test.h"
 #include "script.h"
@@ -21,20 +29,21 @@ static void tear_down(void)
     script_free(s);
 }
 
-// --- Situations to begin with ------------------------------------------------------------------
+// --- Starting states ---------------------------------------------------------------------------
 
-// a spoke at 2, b before it, and both are ours. It is 3.
-static void with_a_and_b(void)
+// a and b run actord. m connected at 1 s, and a sent the beacon "a b" at 2 s. The time is 3 s.
+static void given_a_and_b(void)
 {
     join(s, "ab", hear_ping, 0, "a b");
     at(s, 3);
     forget(s);
 }
 
-// They have had another turn each, a at 17; and an index may be taken since 16.25 (S2). It is 18.
-static void with_a_and_b_for_long(void)
+// As above, after further beacons from b at 10 s and a at 17 s. The time is 18 s, so m's wait for
+// an index after connecting, which lasts until 16.25 s, is over (S2).
+static void given_a_and_b_at_18(void)
 {
-    with_a_and_b();
+    given_a_and_b();
     at(s, 10);
     hear_ping(s, 0, "b a");
     at(s, 17);
@@ -43,17 +52,17 @@ static void with_a_and_b_for_long(void)
     forget(s);
 }
 
-// The same, and since 18 this node has place 2 of 3.
-static void settled(void)
+// As above, and m has just taken index 2 from a's settled list 7, "a m b".
+static void given_index_2_of_3(void)
 {
-    with_a_and_b_for_long();
+    given_a_and_b_at_18();
     hear_view(s, 7, "a", true, "a m b");
     expect(s, "18.000   S1: a\n"
               "18.000 settled 2/3 7 by a: a m b\n");
 }
 
-// Nobody spoke: tagged from 6.25 on, and it is 7.
-static void alone_and_tagged(void)
+// m is alone, and has held the turn since 6.25 s. The time is 7 s.
+static void given_alone_and_holding(void)
 {
     at(s, 1);
     link_up(s);
@@ -61,26 +70,29 @@ static void alone_and_tagged(void)
     forget(s);
 }
 
-// --- M5: left out of a crowd ---------------------------------------------------------------------
+// --- M5: nodes that a list of a large group omits ------------------------------------------------
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("M5: in a crowd");
 
-// 60 others are there, and a view names so many of them. Each draw is a half.
+// 60 further nodes are present, and a list names `named` of them, but not m. m introduces itself
+// after a random delay, whose range grows by a gap for each 32 other omitted nodes. The random
+// numbers are fixed at 0.5.
 static const struct {
     int named;
-    const char *says;
-} crowds[] = {{60, "5.750 > vers"}, {29, "5.750 > vers"}, {28, "6.500 > vers"}};
+    const char *introduction;
+} large_groups[] = {{60, "5.750 > vers"}, {29, "5.750 > vers"}, {28, "6.500 > vers"}};
 
-TEST(m5_nodes_that_are_left_out_spread_by_their_own_number, .loops = sizeof crowds / sizeof *crowds)
+TEST(m5_delay_of_an_omitted_node_grows_with_the_number_of_omitted_nodes,
+     .loops = sizeof large_groups / sizeof *large_groups)
 {
     static const double halves[] = {0.5, 0.5};
     char name[16], members[512] = "a b";
-    with_a_and_b();
+    given_a_and_b();
     for (int i = 0; i < 60; i++) {
         snprintf(name, sizeof name, "x%02d", i);
         here(s, name, 5);
-        if (i < crowds[_i].named) {
+        if (i < large_groups[_i].named) {
             size_t len = strlen(members);
             snprintf(members + len, sizeof members - len, " %s", name);
         }
@@ -89,26 +101,28 @@ TEST(m5_nodes_that_are_left_out_spread_by_their_own_number, .loops = sizeof crow
     script_draws(s, halves, 2);
     hear_view(s, 7, "a", false, members);
     at(s, 7);
-    ck_assert_ptr_nonnull(strstr(transcript(s), crowds[_i].says));
+    ck_assert_ptr_nonnull(strstr(transcript(s), large_groups[_i].introduction));
 }
 
-// --- S1: views -----------------------------------------------------------------------------------
+// --- S1: member lists ----------------------------------------------------------------------------
 
 CASE("S1: views");
 
-// A view of m, b, a that comes after (7, a), which has a, m, b; and the next one, without b.
+// After a's list 7, "a m b", the list "m b a" arrives with the row's number and publisher. Then b
+// leaves. The order of the members in m's next list shows which of the two lists m took as current.
 static const struct {
     int64_t view;
     const char *publisher;
     const char *next;
-} second[] = {
+} competing_lists[] = {
     {8, "a", "> view 9 by m: m a"}, {8, "Z", "> view 9 by m: m a"}, {7, "b", "> view 8 by m: m a"},
     {6, "z", "> view 8 by m: a m"}, {7, "Z", "> view 8 by m: a m"}, {1, "a", "> view 8 by m: a m"},
 };
 
-// m holds before it may have an index (S2): the others keep theirs, if the view is settled for
-// them.
-TEST(s1_who_has_come_and_holds_says_that_a_view_is_settled_as_another_has_said, .loops = 3)
+// The newcomer m holds the turn before it may take an index (S2). The others must keep their
+// indexes, so m repeats the list as settled if it received it as settled (run 2). It does not if
+// the list was unsettled (run 0), or if the membership has changed since (run 1).
+TEST(s1_newcomer_repeats_a_list_as_settled_only_if_nothing_has_changed, .loops = 3)
 {
     at(s, 1);
     link_up(s);
@@ -116,7 +130,7 @@ TEST(s1_who_has_come_and_holds_says_that_a_view_is_settled_as_another_has_said, 
     at(s, 5);
     hear_view(s, 5, "a", _i > 0, "a m");
     at(s, 5.5);
-    if (_i == 1) { // something changes
+    if (_i == 1) { // the membership changes
         hear_vers(s, "b", 5);
         gone(s, "b");
     }
@@ -124,17 +138,17 @@ TEST(s1_who_has_come_and_holds_says_that_a_view_is_settled_as_another_has_said, 
     expect_line(s, _i < 2 ? "> view 5 by a: a m" : "> view 5 by a settled: a m");
 }
 
-TEST(s1_the_higher_number_stands_and_of_equal_ones_the_name_that_sorts_last,
-     .loops = sizeof second / sizeof *second)
+TEST(s1_lists_rank_by_number_and_then_by_publisher,
+     .loops = sizeof competing_lists / sizeof *competing_lists)
 {
-    settled();
-    hear_view(s, second[_i].view, second[_i].publisher, false, "m b a");
+    given_index_2_of_3();
+    hear_view(s, competing_lists[_i].view, competing_lists[_i].publisher, false, "m b a");
     hear_left(s, "b", 5);
     at(s, 27);
-    expect_line(s, second[_i].next);
+    expect_line(s, competing_lists[_i].next);
 }
 
-TEST(s1_the_first_number_of_one_who_heard_of_no_view_is_1)
+TEST(s1_first_list_has_the_number_1)
 {
     at(s, 1);
     link_up(s);
@@ -142,9 +156,9 @@ TEST(s1_the_first_number_of_one_who_heard_of_no_view_is_1)
     expect_line(s, "> view 1 by m: m");
 }
 
-TEST(s1_the_next_number_is_one_above_the_highest_heard)
+TEST(s1_next_list_number_is_one_above_the_highest_received)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_view(s, 41, "q", false, "q");
     at(s, 9);
     expect_line(s, "> view 42 by m: q m");
@@ -152,7 +166,7 @@ TEST(s1_the_next_number_is_one_above_the_highest_heard)
 
 TEST(s1_a_member_keeps_its_place_and_new_ones_are_appended_by_name)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_view(s, 4, "z", false, "z m y");
     hear_vers(s, "x", 5);
     hear_vers(s, "b", 5);
@@ -161,18 +175,18 @@ TEST(s1_a_member_keeps_its_place_and_new_ones_are_appended_by_name)
     expect_line(s, "> view 5 by m: m y b x");
 }
 
-// A publisher that began anew numbers its views from 1 again, and may come to a number twice.
-TEST(s1_a_view_of_the_same_number_with_other_members_is_another_view)
+// A publisher that has restarted numbers its lists from 1 again, and so may use a number twice.
+TEST(s1_list_with_the_same_number_in_another_order_ends_the_index)
 {
-    settled();
+    given_index_2_of_3();
     hear_view(s, 7, "a", true, "m a b");
     expect(s, "18.000   S1: a\n"
               "18.000 settling\n");
 }
 
-TEST(s1_a_lower_view_is_answered_with_mine_once_in_two_gap)
+TEST(s1_lower_list_gets_the_current_one_in_response_once_in_two_gaps)
 {
-    with_a_and_b();
+    given_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
     forget(s);
     hear_view(s, 6, "b", false, "b");
@@ -185,10 +199,10 @@ TEST(s1_a_lower_view_is_answered_with_mine_once_in_two_gap)
     expect_line(s, "> view 7 by a: a m b");
 }
 
-// There may be hundreds, who would answer as one.
-TEST(s1_who_is_outside_the_ring_answers_later_and_by_chance)
+// Hundreds of nodes may be outside the ring, and they must not all respond at once.
+TEST(s1_outsider_responds_after_a_gap_and_a_random_delay)
 {
-    with_a_and_b();
+    given_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
     forget(s);
     script_draws(s, (double[]){0.5}, 1);
@@ -199,9 +213,9 @@ TEST(s1_who_is_outside_the_ring_answers_later_and_by_chance)
     expect_line(s, "> view 7 by a: a m b");
 }
 
-TEST(s1_who_hears_the_answer_of_another_is_silent)
+TEST(s1_response_of_another_node_cancels_the_own_response)
 {
-    with_a_and_b();
+    given_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
     hear_view(s, 6, "b", false, "b");
     at(s, 3.2);
@@ -213,60 +227,61 @@ TEST(s1_who_hears_the_answer_of_another_is_silent)
 
 CASE("S1: the holder publishes");
 
-// Whoever said that view may never have heard that b has left.
-TEST(s1_a_view_that_names_one_that_has_left_is_answered_with_its_successor)
+// The sender of the list may have missed b's `left`.
+TEST(s1_list_with_a_departed_member_gets_the_next_list_in_response)
 {
-    with_a_and_b();
+    given_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
     hear_left(s, "b", 5);
     forget(s);
     hear_view(s, 7, "a", false, "a m b");
     at(s, 4.5);
     expect_line(s, "> view 8 by m: a m");
-    hear_view(s, 7, "a", false, "a m b"); // a lower one now
+    hear_view(s, 7, "a", false, "a m b"); // by now, this is a lower list
     at(s, 5.9);
     ck_assert(strstr(transcript(s), "> view") == NULL);
     at(s, 7.5);
     expect_line(s, "> view 8 by m: a m");
 }
 
-static void the_successor_is_heard(void)
+static void a_sends_the_next_list(void)
 {
     hear_view(s, 8, "a", false, "a m");
 }
 
-static void the_one_that_left_is_back(void)
+static void b_returns(void)
 {
     hear_vers(s, "b", 6);
 }
 
-static void this_node_is_disabled(void)
+static void m_is_disabled(void)
 {
     enable(s, false);
 }
 
-static void (*const reasons_for_silence[])(void) = {
-    the_successor_is_heard,
-    the_one_that_left_is_back,
-    this_node_is_disabled,
+static void (*const reasons_to_cancel[])(void) = {
+    a_sends_the_next_list,
+    b_returns,
+    m_is_disabled,
 };
 
-TEST(s1_not_when_that_is_no_longer_needed,
-     .loops = sizeof reasons_for_silence / sizeof *reasons_for_silence)
+TEST(s1_response_with_the_next_list_is_cancelled_when_obsolete,
+     .loops = sizeof reasons_to_cancel / sizeof *reasons_to_cancel)
 {
-    with_a_and_b();
+    given_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
     hear_left(s, "b", 5);
     hear_view(s, 7, "a", false, "a m b");
     forget(s);
-    reasons_for_silence[_i]();
+    reasons_to_cancel[_i]();
     at(s, 8);
     ck_assert(strstr(transcript(s), "> view 8 by m") == NULL);
 }
 
 CASE("S1: views");
 
-// Or one message would leave a group without a roster for good.
+// A list with the highest possible number must be replaceable. Otherwise one message could leave a
+// group without indexes forever. The new list keeps the old publisher's name if that sorts after m.
 static const struct {
     const char *publisher, *next;
 } highest[] = {
@@ -274,22 +289,22 @@ static const struct {
     {"q", "> view 9007199254740992 by q: q m"},
 };
 
-TEST(s1_the_highest_number_of_all_is_not_exceeded_and_its_view_is_no_lower,
+TEST(s1_list_with_the_maximum_number_is_replaced_under_the_same_number,
      .loops = sizeof highest / sizeof *highest)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_view(s, VIEW_MAX, highest[_i].publisher, false, highest[_i].publisher);
     at(s, 9);
     expect_line(s, highest[_i].next);
 }
 
-// --- S1: the holder publishes --------------------------------------------------------------------
+// --- S1: the turn holder publishes the list ------------------------------------------------------
 
 CASE("S1: the holder publishes");
 
-TEST(s1_at_its_tag_and_when_it_has_settled_and_at_every_renewal)
+TEST(s1_holder_publishes_at_each_renewal_and_when_the_list_settles)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     at(s, 32);
     expect(s, "13.080 > ping m\n"
               "14.580 renew slot=2 until=22.995\n"
@@ -308,9 +323,9 @@ TEST(s1_at_its_tag_and_when_it_has_settled_and_at_every_renewal)
               "31.240 > view 1 by m settled: m\n");
 }
 
-TEST(s1_who_comes_or_goes_makes_a_new_view_at_once)
+TEST(s1_holder_publishes_a_new_list_at_once_after_a_join_or_leave)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     at(s, 9);
     hear_vers(s, "a", 5);
     expect_line(s, "> view 2 by m: m a");
@@ -319,9 +334,9 @@ TEST(s1_who_comes_or_goes_makes_a_new_view_at_once)
     expect_line(s, "> view 3 by m: m");
 }
 
-TEST(s1_but_not_more_than_one_in_a_gap)
+TEST(s1_holder_publishes_at_most_one_list_in_a_gap)
 {
-    alone_and_tagged(); // it published at 6.25
+    given_alone_and_holding(); // m published a list at 6.25 s
     hear_vers(s, "a", 5);
     hear_vers(s, "b", 5);
     at(s, 7.7);
@@ -331,25 +346,26 @@ TEST(s1_but_not_more_than_one_in_a_gap)
               "7.750 roster 2 by m: m a b\n");
 }
 
-TEST(s1_it_repeats_the_view_of_another_that_is_true)
+TEST(s1_holder_repeats_an_accurate_list_under_its_original_publisher)
 {
-    with_a_and_b();
+    given_a_and_b();
     hear_view(s, 7, "a", false, "a m b");
     at(s, 12);
     expect_line(s, "> view 7 by a: a m b");
 }
 
-TEST(s1_it_says_settled_while_it_has_its_index)
+TEST(s1_holder_with_an_index_publishes_the_list_as_settled)
 {
-    settled(); // another has said so, though this node has come a moment ago
+    given_index_2_of_3(); // the index comes from a's list, not from m's own settle time
     at(s, 27);
     expect_line(s, "> view 7 by a settled: a m b");
 }
 
-// m came at 1, so that it has no index before 16.25 (S2); it is tagged sooner.
-TEST(s1_it_says_settled_when_another_has_said_so_since_the_view_changed, .loops = 2)
+// m connected at 1 s, so it holds the turn before it may take an index at 16.25 s (S2). It receives
+// the list twice, and only the first copy (run 0) or only the second (run 1) is settled.
+TEST(s1_newcomer_publishes_a_list_as_settled_if_it_last_received_it_so, .loops = 2)
 {
-    with_a_and_b();
+    given_a_and_b();
     hear_view(s, 7, "a", _i != 1, "a m b");
     at(s, 5);
     hear_view(s, 7, "a", _i != 0, "a m b");
@@ -358,37 +374,37 @@ TEST(s1_it_says_settled_when_another_has_said_so_since_the_view_changed, .loops 
     expect_line(s, _i == 0 ? "> view 7 by a: a m b" : "> view 7 by a settled: a m b");
 }
 
-TEST(s1_who_does_not_hold_publishes_nothing)
+TEST(s1_node_without_the_turn_publishes_no_list_after_a_change)
 {
-    with_a_and_b();
+    given_a_and_b();
     hear_vers(s, "c", 5);
     hear_left(s, "b", 5);
     at(s, 9);
     ck_assert(strstr(transcript(s), "> view") == NULL);
 }
 
-TEST(s1_a_longer_settle_time_is_kept)
+TEST(s1_longer_settle_time_delays_the_index)
 {
     script_config(s)->settle_ns = 30 * NS_PER_S;
-    alone_and_tagged();
+    given_alone_and_holding();
     at(s, 36.2);
     ck_assert(strstr(transcript(s), "settled") == NULL);
     at(s, 36.3);
     expect_line(s, "settled 1/1 1 by m: m");
 }
 
-TEST(s1_a_settle_time_that_is_too_short_is_not)
+TEST(s1_settle_time_below_the_minimum_does_not_settle_a_list_sooner)
 {
     script_config(s)->settle_ns = NS_PER_S;
-    alone_and_tagged();
+    given_alone_and_holding();
     at(s, 23.1);
     ck_assert(strstr(transcript(s), "settled") == NULL);
 }
 
-TEST(s1_a_view_that_does_not_fit_is_not_published_and_noted_once)
+TEST(s1_oversized_list_is_not_published_and_is_logged_once)
 {
     script_config(s)->packet_max = 101;
-    alone_and_tagged();
+    given_alone_and_holding();
     at(s, 9);
     hear_vers(s, "a", 5);
     expect(s, "9.000   S1\n");
@@ -397,8 +413,8 @@ TEST(s1_a_view_that_does_not_fit_is_not_published_and_noted_once)
     ck_assert(strstr(text, "S1") == NULL && strstr(text, "> view") == NULL);
 }
 
-// The name of whoever published it first is the longer one.
-TEST(s1_a_view_that_does_not_fit_any_longer_is_followed_by_one_that_does)
+// List 7 exceeds m's size limit only because of its publisher's long name.
+TEST(s1_list_that_is_too_large_to_repeat_is_replaced_by_the_next)
 {
     script_config(s)->view_max = 118;
     join(s, "ab", hear_ping, 0, "a b");
@@ -407,18 +423,18 @@ TEST(s1_a_view_that_does_not_fit_any_longer_is_followed_by_one_that_does)
     expect_line(s, "> view 8 by m: a m b");
 }
 
-TEST(s1_python_nodes_are_no_members)
+TEST(s1_python_node_causes_no_new_list)
 {
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_init(s, "p");
     at(s, 9);
     ck_assert(strstr(transcript(s), "> view") == NULL);
 }
 
-TEST(without_a_roster_nothing_is_sent_or_told)
+TEST(node_without_a_roster_sends_no_list_and_takes_no_index)
 {
     script_config(s)->has_roster = false;
-    alone_and_tagged();
+    given_alone_and_holding();
     hear_view(s, 7, "a", true, "m");
     at(s, 40);
     const char *text = transcript(s);
@@ -429,7 +445,7 @@ TEST(without_a_roster_nothing_is_sent_or_told)
 
 CASE("S2: the index");
 
-TEST(s2_settling_is_told_once_at_the_start)
+TEST(s2_settling_is_emitted_at_the_first_connection_only)
 {
     at(s, 1);
     link_up(s);
@@ -441,19 +457,20 @@ TEST(s2_settling_is_told_once_at_the_start)
     ck_assert(strstr(transcript(s), "settling") == NULL);
 }
 
-TEST(s2_a_view_that_is_not_settled_gives_none)
+TEST(s2_only_a_settled_list_gives_an_index)
 {
-    with_a_and_b_for_long();
+    given_a_and_b_at_18();
     hear_view(s, 7, "a", false, "a m b");
     expect(s, "18.000   S1: a\n");
     hear_view(s, 7, "a", true, "a m b");
     expect(s, "18.000 settled 2/3 7 by a: a m b\n");
 }
 
-// 15.25 s after that, with views of before or without.
-TEST(s2_after_a_link_up_it_waits_for_those_who_settled_meanwhile, .loops = 2)
+// Other nodes may have taken indexes while m was disconnected, so m waits 15.25 s from its
+// reconnection at 20 s. In run 1, a new list at 20.1 s restarts that wait.
+TEST(s2_node_waits_after_a_reconnection_before_it_takes_an_index, .loops = 2)
 {
-    settled();
+    given_index_2_of_3();
     enable(s, false);
     at(s, 20);
     link_down(s);
@@ -471,9 +488,9 @@ TEST(s2_after_a_link_up_it_waits_for_those_who_settled_meanwhile, .loops = 2)
     ck_assert(strstr(transcript(s), "settled 2/3") != NULL);
 }
 
-TEST(s2_the_first_link_up_is_no_exception)
+TEST(s2_node_waits_after_its_first_connection_before_it_takes_an_index)
 {
-    with_a_and_b();
+    given_a_and_b();
     enable(s, false);
     at(s, 6);
     hear_view(s, 7, "a", false, "a m b");
@@ -488,32 +505,33 @@ TEST(s2_the_first_link_up_is_no_exception)
     ck_assert(strstr(transcript(s), "settled 2/3") != NULL);
 }
 
-// b's turn of 25.5 brings a view by 32.42, or none. The index of 18 lasts until 33.25.
+// b's turn begins at 25.5 s, and must bring a list from b by 32.42 s. The index from 18 s lasts
+// until 33.25 s, so `settling` before then shows that m has missed the list.
 static const struct {
-    double at;          // 0: never
-    const char *holder; // "": it is not said
+    double at;          // when the list arrives; 0: never
+    const char *holder; // the turn holder according to the list; "": none
     bool is_missed;
-} views_of_b[] = {{0, "", true},      {32.4, "b", false}, {25.6, "a", true},
-                  {32.43, "b", true}, {28, "b", false},   {32.4, "", true}};
+} lists_in_turn_of_b[] = {{0, "", true},      {32.4, "b", false}, {25.6, "a", true},
+                          {32.43, "b", true}, {28, "b", false},   {32.4, "", true}};
 
-TEST(s2_a_turn_of_ours_that_brings_no_view_is_a_doubt,
-     .loops = sizeof views_of_b / sizeof *views_of_b)
+TEST(s2_turn_of_an_actord_node_without_a_list_ends_the_index,
+     .loops = sizeof lists_in_turn_of_b / sizeof *lists_in_turn_of_b)
 {
-    settled();
-    enable(s, false); // else m has the next turn
+    given_index_2_of_3();
+    enable(s, false); // otherwise m would take the next turn
     at(s, 25.5);
     hear_ping(s, 0, "b a");
     forget(s);
-    if (views_of_b[_i].at > 0) {
-        at(s, views_of_b[_i].at);
-        if (views_of_b[_i].holder[0] == '\0') {
+    if (lists_in_turn_of_b[_i].at > 0) {
+        at(s, lists_in_turn_of_b[_i].at);
+        if (lists_in_turn_of_b[_i].holder[0] == '\0') {
             hear_answered_view(s, 7, "a", "a m b");
         } else {
-            hear_view_in_turn(s, 7, "a", views_of_b[_i].holder, "a m b");
+            hear_view_in_turn(s, 7, "a", lists_in_turn_of_b[_i].holder, "a m b");
         }
     }
     at(s, 33);
-    ck_assert_int_eq(has_line(transcript(s), "settling"), views_of_b[_i].is_missed);
+    ck_assert_int_eq(has_line(transcript(s), "settling"), lists_in_turn_of_b[_i].is_missed);
 }
 
 static void b_is_gone(void)
@@ -526,7 +544,7 @@ static void b_gives_its_turn_to_a(void)
     hear_heir(s, "b", "a");
 }
 
-static void b_cannot_lead(void)
+static void b_is_not_ready(void)
 {
     hear_unready(s, "b");
 }
@@ -536,14 +554,15 @@ static void the_link_is_down(void)
     link_down(s);
 }
 
-static void (*const ends_of_turn[])(void) = {b_is_gone, b_gives_its_turn_to_a, b_cannot_lead,
+static void (*const ends_of_turn[])(void) = {b_is_gone, b_gives_its_turn_to_a, b_is_not_ready,
                                              the_link_is_down};
 
-TEST(s2_no_view_is_missed_of_a_turn_that_is_over,
+// The transcript line "S2: b" would mean that m has missed a list in b's turn.
+TEST(s2_no_list_is_expected_from_a_turn_that_ended_early,
      .loops = sizeof ends_of_turn / sizeof *ends_of_turn)
 {
-    with_a_and_b();
-    enable(s, false); // else m has the next turn
+    given_a_and_b();
+    enable(s, false); // otherwise m would take the next turn
     at(s, 10);
     hear_ping(s, 0, "b a");
     ends_of_turn[_i]();
@@ -552,10 +571,10 @@ TEST(s2_no_view_is_missed_of_a_turn_that_is_over,
     ck_assert(strstr(transcript(s), "S2: b") == NULL);
 }
 
-TEST(s2_nor_of_a_python_node)
+TEST(s2_no_list_is_expected_from_a_python_node)
 {
-    settled();
-    enable(s, false); // else m has the next turn
+    given_index_2_of_3();
+    enable(s, false); // otherwise m would take the next turn
     at(s, 27);
     hear_ping(s, 0, "p a");
     forget(s);
@@ -563,9 +582,9 @@ TEST(s2_nor_of_a_python_node)
     ck_assert(strstr(transcript(s), "S2: p") == NULL);
 }
 
-TEST(s2_a_beacon_that_its_hist_overtook_begins_a_turn_too)
+TEST(s2_list_is_expected_even_if_a_hist_overtook_the_beacon)
 {
-    with_a_and_b();
+    given_a_and_b();
     enable(s, false);
     at(s, 16);
     hear_hist(s, 0, "b a");
@@ -576,8 +595,8 @@ TEST(s2_a_beacon_that_its_hist_overtook_begins_a_turn_too)
     expect_line(s, "  S2: b");
 }
 
-// With a cycle of 5 gap the next turn begins before the view's time is over.
-TEST(s2_with_a_short_cycle_the_next_turn_shows_that_the_last_brought_no_view)
+// With a cycle of 5 gaps, the next turn begins before the deadline for the previous turn's list.
+TEST(s2_next_beacon_reveals_a_missing_list_when_the_cycle_is_short)
 {
     script_config(s)->params.cycle_ns = INT64_C(7500000000);
     join(s, "ab", hear_ping, 0, "a b");
@@ -587,8 +606,9 @@ TEST(s2_with_a_short_cycle_the_next_turn_shows_that_the_last_brought_no_view)
     expect_line(s, "  S2: a");
 }
 
-// The regular turn lasts 6 s, but a's beacon at 2 may have taken a gap longer to arrive than b's.
-TEST(s2_latency_does_not_hide_a_missed_view, .loops = 2)
+// A regular slot lasts 6 s here, but a's beacon at 2 s may have taken a gap longer to arrive than
+// b's. b's beacon therefore counts as regular at 6.45 s, though not yet at 6.4 s.
+TEST(s2_latency_does_not_hide_a_missing_list, .loops = 2)
 {
     script_config(s)->params.cycle_ns = INT64_C(7500000000);
     join(s, "ab", hear_ping, 0, "a b");
@@ -598,10 +618,11 @@ TEST(s2_latency_does_not_hide_a_missed_view, .loops = 2)
     ck_assert_int_eq(has_line(transcript(s), "  S2: a"), _i == 1);
 }
 
-// a's turns are at 2, 18 and 34, b's are between them.
-TEST(s2_it_is_said_once_until_a_view_has_come, .loops = 2)
+// a's turns begin at 2, 18 and 34 s, and b's lie between them. In run 1, a's second turn brings a
+// list.
+TEST(s2_missing_list_is_logged_again_only_after_a_list_has_arrived, .loops = 2)
 {
-    with_a_and_b();
+    given_a_and_b();
     at(s, 10);
     expect_line(s, "  S2: a");
     for (int turn = 1; turn <= 3; turn++) {
@@ -619,35 +640,37 @@ TEST(s2_it_is_said_once_until_a_view_has_come, .loops = 2)
     ck_assert_int_eq(strstr(transcript(s), "S2: a") != NULL, _i == 1);
 }
 
-// b's turns of 10 and 27 bring no view.
+// b's turns at 10 s and 27 s bring no list, so the channel of the lists may be partitioned. That no
+// longer matters once b is not ready to take turns.
 static const struct {
-    void (*happens)(void); // at 36
+    void (*happens)(void); // at 36 s
     bool settles;
-} divided[] = {{NULL, false}, {b_cannot_lead, true}};
+} list_partitions[] = {{NULL, false}, {b_is_not_ready, true}};
 
-TEST(s2_nobody_has_an_index_while_a_member_that_leads_is_not_heard_in_the_channel,
-     .loops = sizeof divided / sizeof *divided)
+TEST(s2_no_index_is_taken_while_the_lists_of_a_ready_member_are_missing,
+     .loops = sizeof list_partitions / sizeof *list_partitions)
 {
-    settled();
+    given_index_2_of_3();
     enable(s, false);
     at(s, 27);
     hear_ping(s, 0, "b a");
     at(s, 36);
     hear_ping(s, 0, "a b");
     hear_view_in_turn(s, 7, "a", "a", "a m b");
-    if (divided[_i].happens != NULL) {
-        divided[_i].happens();
+    if (list_partitions[_i].happens != NULL) {
+        list_partitions[_i].happens();
     }
     at(s, 45);
-    hear_vers(s, "a", 6); // else what is heard next may have waited in the link
+    hear_vers(s, "a", 6); // after a long silence, the next list would count as queued
     at(s, 53);
     hear_view_in_turn(s, 7, "a", "a", "a m b");
-    ck_assert_int_eq(has_line(transcript(s), "settled 2/3 7 by a: a m b"), divided[_i].settles);
+    ck_assert_int_eq(has_line(transcript(s), "settled 2/3 7 by a: a m b"),
+                     list_partitions[_i].settles);
 }
 
-TEST(s2_a_holder_waits_quietly_until_the_channel_is_whole)
+TEST(s2_holder_settles_no_list_while_the_lists_of_a_member_are_missing)
 {
-    settled();
+    given_index_2_of_3();
     at(s, 27);
     hear_ping(s, 0, "b a");
     at(s, 44);
@@ -664,8 +687,9 @@ TEST(s2_a_holder_waits_quietly_until_the_channel_is_whole)
 
 CASE("F6: members");
 
-// F6: h goes on alone twice, before anybody's time.
-static void find_h_deaf(void)
+// h sends but does not receive. It ignores m's `vers` at 3 s, and twice renews its turn early, as
+// if it were alone. m therefore concludes at 18 s that h is one-way (F6).
+static void given_h_is_one_way(void)
 {
     script_show_members(s);
     join(s, "", hear_ping, 0, "h m");
@@ -680,9 +704,9 @@ static void find_h_deaf(void)
     hear_ping(s, 0, "h");
 }
 
-TEST(f6_a_deaf_node_is_no_member)
+TEST(f6_one_way_node_leaves_and_is_not_listed)
 {
-    find_h_deaf();
+    given_h_is_one_way();
     const char *text = transcript(s);
     ck_assert_msg(has_line(text, "deaf h") && has_line(text, "leave h deaf"), "%s", text);
     hear_vers(s, "h", 5);
@@ -692,26 +716,26 @@ TEST(f6_a_deaf_node_is_no_member)
     ck_assert(strstr(text, "join h") == NULL);
 }
 
-TEST(f6_its_views_count_for_nothing)
+TEST(f6_lists_from_a_one_way_node_are_ignored)
 {
-    find_h_deaf();
+    given_h_is_one_way();
     at(s, 40);
     forget(s);
     hear_view(s, 9, "h", true, "h");
     expect(s, "40.000   F6: h\n");
 }
 
-static void h_starts(void)
+static void h_sends_init(void)
 {
     hear_init(s, "h");
 }
 
-static void h_follows_m(void)
+static void h_sends_beacon_that_names_m(void)
 {
     hear_ping(s, 0, "h m");
 }
 
-static void h_says_vers_late(void)
+static void h_sends_vers(void)
 {
     hear_vers(s, "h", 5);
 }
@@ -720,34 +744,35 @@ static const struct {
     double at;
     void (*happens)(void);
     bool returns;
-} ends_of_deafness[] = {{20, h_starts, true},
-                        {20, h_follows_m, true},
-                        {20, h_says_vers_late, false},
-                        {32, h_says_vers_late, true}};
+} recoveries[] = {{20, h_sends_init, true},
+                  {20, h_sends_beacon_that_names_m, true},
+                  {20, h_sends_vers, false},
+                  {32, h_sends_vers, true}};
 
-TEST(f6_it_is_a_member_again_when_it_hears,
-     .loops = sizeof ends_of_deafness / sizeof *ends_of_deafness)
+// A `vers` counts only after a period (13.75 s) without a beacon from h.
+TEST(f6_one_way_node_rejoins_when_it_appears_to_receive_again,
+     .loops = sizeof recoveries / sizeof *recoveries)
 {
-    find_h_deaf();
-    at(s, ends_of_deafness[_i].at);
+    given_h_is_one_way();
+    at(s, recoveries[_i].at);
     forget(s);
-    ends_of_deafness[_i].happens();
-    ck_assert_int_eq(has_line(transcript(s), "join h returned"), ends_of_deafness[_i].returns);
+    recoveries[_i].happens();
+    ck_assert_int_eq(has_line(transcript(s), "join h returned"), recoveries[_i].returns);
 }
 
 CASE("S2: the index");
 
-TEST(s2_nor_one_that_names_somebody_who_has_left)
+TEST(s2_list_with_a_departed_member_gives_no_index)
 {
-    with_a_and_b_for_long();
+    given_a_and_b_at_18();
     hear_left(s, "b", 5);
     hear_view(s, 7, "a", true, "a m b");
     expect(s, "18.000   S1: a\n");
 }
 
-TEST(s2_nor_one_that_leaves_out_somebody_who_was_heard_since)
+TEST(s2_list_that_omits_a_node_that_has_sent_since_gives_no_index)
 {
-    with_a_and_b_for_long();
+    given_a_and_b_at_18();
     hear_view(s, 7, "a", false, "a m");
     hear_vers(s, "b", 5);
     forget(s);
@@ -755,9 +780,9 @@ TEST(s2_nor_one_that_leaves_out_somebody_who_was_heard_since)
     expect(s, "");
 }
 
-TEST(s2_nor_one_without_me_who_then_say_that_i_am_there)
+TEST(s2_omitted_node_takes_no_index_and_introduces_itself)
 {
-    with_a_and_b_for_long();
+    given_a_and_b_at_18();
     at(s, 20);
     forget(s);
     hear_view(s, 7, "a", true, "a b");
@@ -766,31 +791,31 @@ TEST(s2_nor_one_without_me_who_then_say_that_i_am_there)
               "20.000 > vers\n");
 }
 
-TEST(s2_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard)
+TEST(s2_listed_node_counts_as_a_member_before_its_first_message)
 {
-    with_a_and_b_for_long();
+    given_a_and_b_at_18();
     hear_view(s, 7, "a", true, "z a m b");
     expect(s, "18.000   S1: a\n"
               "18.000 settled 3/4 7 by a: z a m b\n");
-    hear_vers(s, "z", 5); // as was said
+    hear_vers(s, "z", 5); // this is no change, because the list has named z
     ck_assert(strstr(transcript(s), "settling") == NULL);
 }
 
-TEST(s2_who_slept_takes_the_views_word_for_those_who_left)
+TEST(s2_unlisted_node_does_not_count_until_it_sends_again)
 {
-    with_a_and_b_for_long();
+    given_a_and_b_at_18();
     hear_view(s, 7, "a", true, "a m");
     expect(s, "18.000   S1: a\n"
               "18.000 settled 2/2 7 by a: a m\n");
 }
 
-TEST(s2_the_place_in_a_new_view_counts_when_nobody_has_one_in_the_old_one)
+TEST(s2_new_list_gives_an_index_only_after_the_old_indexes_have_expired)
 {
-    settled();
+    given_index_2_of_3();
     at(s, 19);
     hear_view(s, 8, "b", true, "b a m");
     expect_line(s, "settling");
-    at(s, 27); // it holds
+    at(s, 27); // m holds the turn
     hear_ping(s, 0, "a m b");
     at(s, 34.2);
     hear_view(s, 8, "b", true, "b a m");
@@ -800,9 +825,9 @@ TEST(s2_the_place_in_a_new_view_counts_when_nobody_has_one_in_the_old_one)
     expect_line(s, "settled 3/3 8 by b: b a m");
 }
 
-TEST(s2_it_lapses_when_nobody_confirms_it)
+TEST(s2_index_expires_without_another_settled_list)
 {
-    settled();
+    given_index_2_of_3();
     enable(s, false);
     at(s, 33.2);
     ck_assert(strstr(transcript(s), "settling") == NULL);
@@ -810,9 +835,9 @@ TEST(s2_it_lapses_when_nobody_confirms_it)
     expect_line(s, "settling");
 }
 
-TEST(s2_it_is_confirmed_without_a_word)
+TEST(s2_settled_list_renews_the_index_without_an_event)
 {
-    settled();
+    given_index_2_of_3();
     enable(s, false);
     at(s, 33);
     forget(s);
@@ -823,9 +848,9 @@ TEST(s2_it_is_confirmed_without_a_word)
     expect_line(s, "settling");
 }
 
-TEST(s2_what_is_said_without_settled_does_not_confirm_it)
+TEST(s2_unsettled_list_does_not_renew_the_index)
 {
-    settled();
+    given_index_2_of_3();
     enable(s, false);
     at(s, 25);
     hear_view(s, 7, "a", false, "a m b");
@@ -835,42 +860,42 @@ TEST(s2_what_is_said_without_settled_does_not_confirm_it)
     expect_line(s, "settling");
 }
 
-static void link_falls(void)
+static void link_goes_down(void)
 {
     link_down(s);
 }
 
-static void somebody_joins(void)
+static void c_joins(void)
 {
     hear_vers(s, "c", 5);
 }
 
-static void somebody_leaves(void)
+static void b_leaves(void)
 {
     hear_left(s, "b", 5);
 }
 
-static void somebody_is_lost(void)
+static void b_is_lost(void)
 {
     gone(s, "b");
 }
 
-static void another_view(void)
+static void higher_list_arrives(void)
 {
     hear_view(s, 8, "b", true, "a m b");
 }
 
-static void a_lower_view(void)
+static void lower_list_arrives(void)
 {
     hear_view(s, 6, "b", true, "a m b");
 }
 
-static void it_stops(void)
+static void m_stops(void)
 {
     stop(s);
 }
 
-static void new_parameters(void)
+static void parameters_change(void)
 {
     struct params params = params_default;
     params.version = 1;
@@ -878,62 +903,63 @@ static void new_parameters(void)
     hear_params(s, "a", &params);
 }
 
-static void (*const doubts[])(void) = {
-    link_falls,   somebody_joins, somebody_leaves, somebody_is_lost,
-    another_view, a_lower_view,   it_stops,        new_parameters,
+static void (*const changes[])(void) = {
+    link_goes_down,     c_joins, b_leaves,          b_is_lost, higher_list_arrives,
+    lower_list_arrives, m_stops, parameters_change,
 };
 
-TEST(s2_the_first_doubt_ends_it, .loops = sizeof doubts / sizeof *doubts)
+TEST(s2_any_change_ends_the_index_with_one_event, .loops = sizeof changes / sizeof *changes)
 {
-    settled();
+    given_index_2_of_3();
     at(s, 19);
     forget(s);
-    doubts[_i]();
+    changes[_i]();
     expect_line(s, "settling");
-    doubts[_i]();
+    changes[_i]();
     ck_assert(strstr(transcript(s), "settling") == NULL);
 }
 
-static void is_disabled(void)
+static void disable_m(void)
 {
     enable(s, false);
 }
 
-static void has_no_value(void)
+static void remove_value_of_m(void)
 {
     set_value(s, -1);
 }
 
-static void hears_of_itself(void)
+static void current_list_arrives_again(void)
 {
     hear_view(s, 7, "a", true, "a m b");
 }
 
-static void hears_a_stranger(void)
+static void python_node_starts(void)
 {
-    hear_init(s, "p"); // a Python node, for all that is known
+    hear_init(s, "p"); // without a `vers`, p counts as a Python node
 }
 
-static void (*const certainties[])(void) = {
-    is_disabled,
-    has_no_value,
-    hears_of_itself,
-    hears_a_stranger,
+static void (*const harmless_inputs[])(void) = {
+    disable_m,
+    remove_value_of_m,
+    current_list_arrives_again,
+    python_node_starts,
 };
 
-TEST(s2_but_not_this, .loops = sizeof certainties / sizeof *certainties)
+TEST(s2_index_survives_inputs_that_do_not_change_the_list,
+     .loops = sizeof harmless_inputs / sizeof *harmless_inputs)
 {
-    settled();
+    given_index_2_of_3();
     at(s, 19);
     forget(s);
-    certainties[_i]();
+    harmless_inputs[_i]();
     at(s, 25);
     ck_assert(strstr(transcript(s), "settl") == NULL);
 }
 
-TEST(s2_who_wakes_after_its_end_gives_it_up_before_anything_else)
+TEST(s2_node_that_slept_past_the_expiry_gives_up_its_index_first)
 {
-    settled();
+    given_index_2_of_3();
     sleep_until(s, 45);
     hear_view(s, 7, "a", true, "a m b");
     at(s, 46);
@@ -941,9 +967,9 @@ TEST(s2_who_wakes_after_its_end_gives_it_up_before_anything_else)
               "45.000 settling\n");
 }
 
-TEST(s2_what_waited_while_it_slept_confirms_nothing)
+TEST(s2_list_that_is_read_late_does_not_renew_the_index)
 {
-    settled();
+    given_index_2_of_3();
     sleep_until(s, 31);
     hear_view(s, 7, "a", true, "a m b");
     at(s, 33.2);
@@ -952,10 +978,11 @@ TEST(s2_what_waited_while_it_slept_confirms_nothing)
     expect_line(s, "settling");
 }
 
-// The view comes a gap after its beacon, and so does a timer. This one is 0.2 s late.
-TEST(s2_a_view_after_a_late_timer_counts_from_its_beacon)
+// A list arrives one gap after its beacon, just when one of m's timers is due. Here that timer is
+// 0.2 s late, so the list is read late (J4), and renews the index only as of the beacon.
+TEST(s2_list_after_a_late_timer_renews_the_index_as_of_its_beacon)
 {
-    settled();
+    given_index_2_of_3();
     enable(s, false);
     at(s, 25.5);
     hear_ping(s, 0, "b a");
@@ -967,9 +994,9 @@ TEST(s2_a_view_after_a_late_timer_counts_from_its_beacon)
     expect_line(s, "settling");
 }
 
-TEST(s2_a_beacon_that_has_waited_too_renews_nothing)
+TEST(s2_late_list_renews_nothing_if_its_beacon_was_read_late_too)
 {
-    settled();
+    given_index_2_of_3();
     sleep_until(s, 31);
     hear_ping(s, 0, "b a");
     hear_view_in_turn(s, 7, "a", "b", "a m b");
@@ -979,11 +1006,12 @@ TEST(s2_a_beacon_that_has_waited_too_renews_nothing)
     expect_line(s, "settling");
 }
 
-// With a lease, and without.
-TEST(s2_what_comes_after_a_long_silence_may_have_waited, .loops = 2)
+// After a long silence, a list may have waited in a queue. In run 1 the transport acknowledges
+// packets, so m also requests an acknowledgement ("prove" in the transcript).
+TEST(s2_list_gives_no_index_in_the_first_gap_after_a_long_silence, .loops = 2)
 {
     script_config(s)->lease_ns = _i * NS_PER_S;
-    settled();
+    given_index_2_of_3();
     enable(s, false);
     at(s, 33.3);
     expect_line(s, "settling");
@@ -1001,7 +1029,7 @@ TEST(s2_what_comes_after_a_long_silence_may_have_waited, .loops = 2)
 TEST(s2_slow_backlog_gives_no_index_until_acknowledged)
 {
     script_config(s)->lease_ns = 5 * NS_PER_S;
-    settled();
+    given_index_2_of_3();
     enable(s, false);
     at(s, 33.3);
     forget(s);
@@ -1014,10 +1042,10 @@ TEST(s2_slow_backlog_gives_no_index_until_acknowledged)
     expect(s, "36.000 settled 2/3 7 by a: a m b\n");
 }
 
-TEST(s2_nothing_has_waited_in_a_link_that_was_proven_meanwhile)
+TEST(s2_list_gives_an_index_at_once_if_an_acknowledgement_broke_the_silence)
 {
     script_config(s)->lease_ns = 5 * NS_PER_S;
-    settled();
+    given_index_2_of_3();
     enable(s, false);
     at(s, 25);
     proof(s, 24.9);
@@ -1027,11 +1055,11 @@ TEST(s2_nothing_has_waited_in_a_link_that_was_proven_meanwhile)
     expect(s, "33.300 settled 2/3 7 by a: a m b\n");
 }
 
-// m introduces itself by the 26th turn: by then it has said nothing for (3 members + 2) * 5 turns,
-// of ten seconds here.
-TEST(h4_a_member_without_turns_says_now_and_then_that_it_is_there)
+// m has no value, and so sends no beacons. To stay known, it sends a `vers` once it has been silent
+// for (3 members + 2) * 5 cycles of 10 s, which is in the 26th turn here.
+TEST(h4_member_without_turns_introduces_itself_after_a_long_silence)
 {
-    settled();
+    given_index_2_of_3();
     set_value(s, -1);
     at(s, 19);
     forget(s);
