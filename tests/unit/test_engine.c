@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The engine's door: what each event says, the one deadline, waking late (J4), what is known and
-// forgotten (H4), and that no sequence of inputs breaks what the door promises (I5, I7).
+// Tests the engine's interface: the fields of its events, its one deadline, late timers (J4), and
+// the table of known nodes (H4). The last test checks that random inputs break no invariant (I5,
+// I7). The rules are in doc/protocol/beacons.md.
+//
+// The node under test is m, with a cycle of 10 s and a gap of 1.5 s. The fixture has two engines
+// for it, and each test uses one. `s` is driven through script.h and yields a transcript. `bare` is
+// called directly, so that a test can inspect the effects of a single step. The event `tag` begins
+// m's turn, `untag` or `detag` ends it, and `ping` reports another node's turn.
 
 #include "harness/test.h"
 #include "script.h"
@@ -13,7 +19,7 @@
 
 static struct script *s;
 
-// An engine without a transcript: node m, which is ready.
+// The engine without a transcript. Its node is ready, and has the value 7.
 static struct {
     struct engine_config config;
     void *memory;
@@ -24,7 +30,7 @@ static struct {
 
 static const uint8_t seven[] = {7}, nine[] = {9};
 
-static uint32_t draw_nothing(void *context)
+static uint32_t random_zero(void *context)
 {
     (void)context;
     return 0;
@@ -35,7 +41,7 @@ static void set_up(void)
     s = script_new();
     bare.config = *script_config(s);
     bare.config.value = (struct value){seven, 1};
-    bare.config.get_random = draw_nothing;
+    bare.config.get_random = random_zero;
     bare.config.initial_capacity = 1;
     bare.memory = malloc(engine_bytes(1));
     bare.engine = engine_init(bare.memory, &bare.config);
@@ -50,8 +56,8 @@ static void tear_down(void)
 
 // --- Helpers -----------------------------------------------------------------------------------
 
-// H4: a table grows by need, and what is known moves with it. Here to no more than it needs, so
-// that a node beyond it is found by the sanitizers.
+// Grows the node table as the input requires, and moves the engine to the new memory. The table
+// gets no spare entries, so that the sanitizers catch an access beyond its end.
 static void make_room(const struct input *input)
 {
     uint32_t room = engine_entries_needed(bare.engine, input);
@@ -76,14 +82,14 @@ static void step_at(double seconds, enum input_type type)
     step((struct input){.type = type});
 }
 
-static void hear_at(double seconds, struct message message)
+static void receive_at(double seconds, struct message message)
 {
     bare.now_ns = (int64_t)(seconds * 1e9);
     step((struct input){.type = INPUT_MESSAGE, .message = &message});
 }
 
-// A beacon of a, after b, with the value 9.
-static struct message beacon(void)
+// Returns a beacon from a with the history "a b" and the value 9.
+static struct message beacon_of_a(void)
 {
     return (struct message){
         .type = MESSAGE_PING,
@@ -93,7 +99,7 @@ static struct message beacon(void)
     };
 }
 
-// Runs all timers until then.
+// Runs each timer at its deadline, up to the given time.
 static void run_until(double seconds)
 {
     int64_t until_ns = (int64_t)(seconds * 1e9);
@@ -117,20 +123,20 @@ static const struct event *event_of(enum event_type type)
     return NULL;
 }
 
-#define ck_deadline(seconds) \
+#define expect_deadline(seconds) \
     ck_assert_int_eq(engine_deadline_ns(bare.engine), (int64_t)((seconds)*10000) * 100000)
 
-#define ck_name(name, text) ck_assert(name_equal(name, name_of(text)))
+#define expect_name(name, text) ck_assert(name_equal(name, name_of(text)))
 
-// Alone: spoke at 4.75, tagged since 6.25.
-static void lead(void)
+// m is alone. It sends its beacon at 4.75 s, and the last step begins its turn at 6.25 s.
+static void given_own_turn(void)
 {
     step_at(1, INPUT_LINK_UP);
     run_until(4.75);
     step_at(6.25, INPUT_TIMER);
 }
 
-// --- What events say ---------------------------------------------------------------------------
+// --- The fields of events ----------------------------------------------------------------------
 
 // The timeout allows for sanitizers and valgrind.
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
@@ -140,22 +146,22 @@ TEST(the_first_step_reports_the_parameters)
 {
     step_at(1, INPUT_TIMER);
     ck_assert_uint_eq(bare.effects.count, 1);
-    ck_name(event_of(EVENT_SETUP)->who, "m");
+    expect_name(event_of(EVENT_SETUP)->who, "m");
     ck_assert_ptr_eq(event_of(EVENT_SETUP)->params, engine_params(bare.engine));
     step_at(1, INPUT_TIMER);
     ck_assert_uint_eq(bare.effects.count, 0);
 }
 
-TEST(a_tag_says_slot_end_and_value)
+TEST(tag_event_has_the_slot_the_end_of_the_turn_and_the_value)
 {
-    lead();
+    given_own_turn();
     const struct event *tag = event_of(EVENT_TAG);
     ck_assert_uint_eq(tag->slot, 1);
     ck_assert_int_eq(tag->until_ns, INT64_C(14665000000));
     ck_assert_mem_eq(tag->value.cbor, "\x07", tag->value.len);
 }
 
-TEST(a_tag_has_the_value_of_its_beacon)
+TEST(tag_event_has_the_value_that_the_beacon_carried)
 {
     step_at(1, INPUT_LINK_UP);
     run_until(5);
@@ -164,29 +170,29 @@ TEST(a_tag_has_the_value_of_its_beacon)
     ck_assert_mem_eq(event_of(EVENT_TAG)->value.cbor, "\x07", 1);
 }
 
-TEST(an_untag_says_the_slot_of_its_tag)
+TEST(untag_event_has_the_slot_of_the_ended_turn_and_the_reason)
 {
-    lead();
-    run_until(14.58); // renewed
+    given_own_turn();
+    run_until(14.58); // the turn has been renewed, in slot 2
     step_at(14.6, INPUT_DISABLE);
     ck_assert_uint_eq(event_of(EVENT_UNTAG)->slot, 2);
     ck_assert_int_eq(event_of(EVENT_UNTAG)->reason, UNTAG_DISABLED);
 }
 
-TEST(a_detag_says_the_slot_of_its_tag)
+TEST(detag_event_has_the_slot_of_the_lost_turn_and_the_winner)
 {
-    lead();
-    hear_at(8, beacon());
+    given_own_turn();
+    receive_at(8, beacon_of_a());
     ck_assert_uint_eq(event_of(EVENT_DETAG)->slot, 1);
-    ck_name(event_of(EVENT_DETAG)->who, "a");
+    expect_name(event_of(EVENT_DETAG)->who, "a");
 }
 
-TEST(a_ping_says_who_leads_with_what)
+TEST(ping_event_has_the_turn_holder_and_its_value)
 {
     step_at(1, INPUT_LINK_UP);
-    hear_at(2, beacon());
+    receive_at(2, beacon_of_a());
     step_at(3.5, INPUT_TIMER);
-    ck_name(event_of(EVENT_PING)->who, "a");
+    expect_name(event_of(EVENT_PING)->who, "a");
     ck_assert_mem_eq(event_of(EVENT_PING)->value.cbor, "\x09", 1);
 }
 
@@ -195,20 +201,20 @@ static const struct {
     bool full;
 } sizes[] = {{1, true}, {2, true}, {3, false}, {-1, false}};
 
-TEST(a_slot_says_slot_leader_ring_and_how_many_are_known, .loops = COUNT(sizes))
+TEST(slot_event_has_the_turn_holder_the_ring_and_the_number_of_nodes, .loops = COUNT(sizes))
 {
     bare.config.params.nodes = sizes[_i].nodes;
     bare.engine = engine_init(bare.memory, &bare.config);
     step_at(1, INPUT_LINK_UP);
-    hear_at(2, beacon());
+    receive_at(2, beacon_of_a());
     step_at(3.5, INPUT_TIMER);
     const struct event *slot = event_of(EVENT_SLOT);
     ck_assert_uint_eq(slot->slot, 1);
-    ck_name(slot->who, "a");
+    expect_name(slot->who, "a");
     ck_assert_uint_eq(slot->ring.count, 2);
-    ck_name(slot->ring.names[1], "b");
+    expect_name(slot->ring.names[1], "b");
     ck_assert_int_eq(slot->full, sizes[_i].full);
-    ck_assert_uint_eq(slot->members, 3); // with m
+    ck_assert_uint_eq(slot->members, 3); // a, b and m
 }
 
 TEST(a_copy_of_a_beacon_is_reported_once)
@@ -225,7 +231,8 @@ TEST(a_copy_of_a_beacon_is_reported_once)
               "3.500 slot a: a b\n");
 }
 
-TEST(good_nodes_are_reported_when_they_change_while_there_is_no_value)
+// A node without a value emits `good-node`, which lists the nodes that are ready to lead.
+TEST(good_node_event_reports_a_change_only_while_this_node_has_no_value)
 {
     script_value(s, -1);
     at(s, 1);
@@ -235,7 +242,7 @@ TEST(good_nodes_are_reported_when_they_change_while_there_is_no_value)
     at(s, 9);
     hear_ping(s, 0, "b a");
     at(s, 16);
-    hear_ping(s, 0, "a b"); // the same two, in another order
+    hear_ping(s, 0, "a b"); // the same two nodes, in another order
     at(s, 23);
     hear_ping(s, -1, "b a");
     forget(s);
@@ -250,7 +257,7 @@ TEST(good_nodes_are_reported_when_they_change_while_there_is_no_value)
               "31.500 slot a: a b\n");
 }
 
-TEST(good_nodes_are_those_that_are_known_to_be_ready)
+TEST(good_node_event_is_not_repeated_for_the_same_ready_nodes)
 {
     script_value(s, -1);
     at(s, 1);
@@ -275,14 +282,14 @@ TEST(nothing_is_due_without_a_link)
 {
     step_at(1, INPUT_TIMER);
     ck_assert_int_eq(engine_deadline_ns(bare.engine), NEVER);
-    lead();
+    given_own_turn();
     step_at(7, INPUT_LINK_DOWN);
     ck_assert_int_eq(engine_deadline_ns(bare.engine), NEVER);
 }
 
 TEST(nothing_is_due_after_stop)
 {
-    lead();
+    given_own_turn();
     step_at(7, INPUT_STOP);
     ck_assert_int_eq(event_of(EVENT_UNTAG)->reason, UNTAG_STOP);
     ck_assert_int_eq(engine_deadline_ns(bare.engine), NEVER);
@@ -291,43 +298,43 @@ TEST(nothing_is_due_after_stop)
     ck_assert_int_eq(engine_deadline_ns(bare.engine), NEVER);
 }
 
-TEST(nothing_is_due_for_a_disabled_node_but_to_report_another_turn)
+TEST(disabled_node_has_a_deadline_only_to_report_the_turn_of_another_node)
 {
     bare.config.enabled = false;
     bare.engine = engine_init(bare.memory, &bare.config);
     step_at(1, INPUT_LINK_UP);
     ck_assert_int_eq(engine_deadline_ns(bare.engine), NEVER);
-    hear_at(2, beacon());
-    ck_deadline(3.5);
+    receive_at(2, beacon_of_a());
+    expect_deadline(3.5);
     step_at(3.5, INPUT_TIMER);
     ck_assert_int_eq(engine_deadline_ns(bare.engine), NEVER);
 }
 
-TEST(the_deadline_is_the_next_thing_due)
+TEST(deadline_is_always_the_time_of_the_next_action)
 {
     step_at(1, INPUT_LINK_UP);
-    ck_deadline(2.5); // asks
+    expect_deadline(2.5); // the query for Python nodes (X1)
     step_at(2.5, INPUT_TIMER);
-    ck_deadline(4.75); // listened
+    expect_deadline(4.75); // the end of listening, and the first beacon
     step_at(4.75, INPUT_TIMER);
-    ck_deadline(6.25); // the beacon stands
+    expect_deadline(6.25); // the turn begins
     step_at(6.25, INPUT_TIMER);
-    ck_deadline(12.4575); // it has to be awake, if a turn is to begin beside the tag
+    expect_deadline(12.4575); // a check that m is awake shortly before the next slot (Y1)
     step_at(12.4575, INPUT_TIMER);
-    ck_deadline(13.08); // the renewal
+    expect_deadline(13.08); // the beacon that renews the turn (D2)
     step_at(13.08, INPUT_TIMER);
-    ck_deadline(14.58);
-    hear_at(14, (struct message){.type = MESSAGE_INIT, .node = name_of("x")});
-    ck_deadline(14.58);
+    expect_deadline(14.58);
+    receive_at(14, (struct message){.type = MESSAGE_INIT, .node = name_of("x")});
+    expect_deadline(14.58);
     step_at(14.58, INPUT_TIMER);
     step_at(20.7875, INPUT_TIMER);
     step_at(21.41, INPUT_TIMER);
     step_at(22.91, INPUT_TIMER);
-    ck_deadline(29.1175);
+    expect_deadline(29.1175);
     step_at(29.1175, INPUT_TIMER);
-    ck_deadline(31.325); // the end of the tag, as it isn't alone
+    expect_deadline(31.325); // the turn ends, because m is no longer alone
     step_at(31.325, INPUT_TIMER);
-    ck_deadline(35.46); // it speaks again
+    expect_deadline(35.46); // the next beacon
 }
 
 TEST(a_timer_that_is_early_does_nothing)
@@ -335,16 +342,17 @@ TEST(a_timer_that_is_early_does_nothing)
     step_at(1, INPUT_LINK_UP);
     step_at(2.4, INPUT_TIMER);
     ck_assert_uint_eq(bare.effects.count, 0);
-    ck_deadline(2.5);
+    expect_deadline(2.5);
 }
 
-TEST(tagged_until_is_the_end_of_the_tag_or_of_the_lease)
+TEST(tagged_until_is_the_earlier_of_the_turn_end_and_the_keepalive_limit)
 {
     bare.config.lease_ns = 8 * NS_PER_S;
     bare.engine = engine_init(bare.memory, &bare.config);
     step_at(1, INPUT_LINK_UP);
     run_until(3);
-    step((struct input){.type = INPUT_ACK, .sent_ns = bare.now_ns}); // J6
+    // Without an acknowledgement, m would not end its listening (J6).
+    step((struct input){.type = INPUT_ACK, .sent_ns = bare.now_ns});
     run_until(4.75);
     bare.now_ns = 5 * NS_PER_S;
     step((struct input){.type = INPUT_ACK, .sent_ns = bare.now_ns});
@@ -357,14 +365,14 @@ TEST(tagged_until_is_the_end_of_the_tag_or_of_the_lease)
     ck_assert_int_eq(engine_tagged_until_ns(bare.engine), 0);
 }
 
-TEST(nobody_is_tagged_while_pending)
+TEST(tagged_until_is_zero_while_the_node_is_pending)
 {
     step_at(1, INPUT_LINK_UP);
     run_until(5);
     ck_assert_int_eq(engine_tagged_until_ns(bare.engine), 0);
 }
 
-TEST(a_full_table_is_aligned_and_fits_its_memory)
+TEST(engine_size_is_aligned_and_grows_with_the_node_table)
 {
     ck_assert_uint_eq(engine_bytes(ENGINE_NODES_MIN) % sizeof(void *), 0);
     ck_assert_uint_gt(engine_bytes(ENGINE_NODES_MAX), engine_bytes(ENGINE_NODES_MIN));
@@ -374,87 +382,87 @@ TEST(a_full_table_is_aligned_and_fits_its_memory)
 
 CASE("J4: waking late");
 
-static void listening(void)
+static void given_listening(void)
 {
     at(s, 1);
     link_up(s);
 }
 
-// a speaks at 2; a and b are ours.
-static void on_ring(const char *ring)
+// a and b run actord. At 2 s, a sends a beacon with the history `ring`.
+static void given_ring(const char *ring)
 {
-    listening();
+    given_listening();
     hear_vers(s, "a", 5);
     hear_vers(s, "b", 5);
     at(s, 2);
     hear_ping(s, 0, ring);
 }
 
-TEST(j4_listens_for_one_gap_after_waking)
+TEST(j4_listening_node_pauses_for_one_gap_after_waking)
 {
-    listening();
+    given_listening();
     forget(s);
     sleep_until(s, 8);
     timer(s);
     at(s, 13);
     expect(s, "8.000   J4\n"
-              "9.500 > vers asks\n" // J1
+              "9.500 > vers asks\n" // the query for Python nodes (X1)
               "12.500   J1\n"
               "12.500 > ping m\n");
 }
 
-TEST(j4_says_nothing_for_one_gap)
+TEST(j4_node_sends_no_response_for_one_gap_after_waking)
 {
     struct params old = params_default;
     script_config(s)->params.version = 1;
-    on_ring("a m b");
+    given_ring("a m b");
     sleep_until(s, 40);
     timer(s);
     forget(s);
     hear_ping(s, 0, "b a m");
     hear_init(s, "x");
     hear_params(s, "y", &old);
-    at(s, 41.3); // the answers would have been due
+    at(s, 41.3); // the responses would be due by now
     timer(s);
     at(s, 41.499);
     expect(s, "40.000   F1: b\n"
               "40.000   V1: y\n");
 }
 
-TEST(j4_speaks_after_that_gap_when_nobody_did)
+TEST(j4_overdue_beacon_is_sent_one_gap_after_waking)
 {
-    on_ring("a m b");
+    given_ring("a m b");
     sleep_until(s, 40);
     timer(s);
     forget(s);
     at(s, 42);
-    expect(s, "41.500 > vers\n" // M1
+    expect(s, "41.500 > vers\n" // m introduces itself after a long sleep (M1)
               "41.500 > ping m a\n");
 }
 
-// More than twice the longest slot.
+// m introduces itself with a `vers` if it wakes more than two periods (27.5 s) late.
 static const struct {
     double at;
-    bool says_vers;
+    bool sends_vers;
 } wakings[] = {{3.5 + 27.4, false}, {3.5 + 27.6, true}};
 
-TEST(m1_who_slept_for_long_says_who_it_is, .loops = COUNT(wakings))
+TEST(m1_node_introduces_itself_after_a_long_sleep, .loops = COUNT(wakings))
 {
-    on_ring("a b m"); // the next timer is at 3.5
+    given_ring("a b m"); // the next timer is due at 3.5 s
     forget(s);
     sleep_until(s, wakings[_i].at);
     hear_ping(s, 0, "b a m");
     at(s, wakings[_i].at + 5);
-    ck_assert_int_eq(has_line(transcript(s), "> vers"), wakings[_i].says_vers);
+    ck_assert_int_eq(has_line(transcript(s), "> vers"), wakings[_i].sends_vers);
 }
 
-TEST(j4_drops_answers_that_waited)
+TEST(j4_waking_late_drops_the_pending_responses)
 {
     struct params old = params_default;
     script_config(s)->params.version = 1;
-    on_ring("a m b");
+    given_ring("a m b");
     at(s, 4);
-    hear_init(s, "x"); // both to be answered at 4.75
+    hear_init(s, "x"); // the responses to x and y are due at 4.75 s
     hear_params(s, "y", &old);
     forget(s);
     sleep_until(s, 6);
@@ -464,42 +472,44 @@ TEST(j4_drops_answers_that_waited)
 }
 
 static const struct {
-    double wakes; // to speak at 10.5
-    const char *says;
-} lates[] = {
-    {10.58, "10.580 > ping m a b\n"}, // within the slack
-    {10.59, "10.740 > ping m a b\n"}, // a tenth of a gap
+    double wakes; // m's beacon is due at 10.5 s
+    const char *first_lines;
+} late_timers[] = {
+    {10.58, "10.580 > ping m a b\n"}, // within the slack: no pause
+    {10.59, "10.740 > ping m a b\n"}, // later than the slack: a pause of gap/10
     {11.24, "11.390 > ping m a b\n"},
-    {11.26, "11.260   J4\n12.760 > ping m a b\n"}, // later than gap/2: a gap
+    {11.26, "11.260   J4\n12.760 > ping m a b\n"}, // later than gap/2: a pause of one gap
 };
 
-TEST(j4_how_late_says_how_long_it_reads_before_it_speaks, .loops = COUNT(lates))
+TEST(j4_pause_before_a_beacon_depends_on_how_late_the_timer_is, .loops = COUNT(late_timers))
 {
-    on_ring("a b m");
+    given_ring("a b m");
     at(s, 4);
     forget(s);
-    sleep_until(s, lates[_i].wakes);
+    sleep_until(s, late_timers[_i].wakes);
     timer(s);
     at(s, 14.2);
     const char *text = transcript(s);
-    ck_assert_msg(strncmp(text, lates[_i].says, strlen(lates[_i].says)) == 0, "%s", text);
+    ck_assert_msg(strncmp(text, late_timers[_i].first_lines, strlen(late_timers[_i].first_lines)) ==
+                      0,
+                  "%s", text);
 }
 
-TEST(j4_late_again_it_does_not_wait_again)
+TEST(j4_short_pause_does_not_restart_when_its_end_is_noticed_late)
 {
-    on_ring("a b m");
+    given_ring("a b m");
     at(s, 4);
     forget(s);
-    sleep_until(s, 10.7); // quiet until 10.85
+    sleep_until(s, 10.7); // the pause lasts until 10.85 s
     timer(s);
     sleep_until(s, 11);
     timer(s);
     expect(s, "11.000 > ping m a b\n");
 }
 
-TEST(j4_without_anything_due_nobody_is_late)
+TEST(j4_sleep_without_a_deadline_causes_no_pause)
 {
-    listening();
+    given_listening();
     link_down(s);
     forget(s);
     sleep_until(s, 500);
@@ -511,7 +521,7 @@ TEST(j4_without_anything_due_nobody_is_late)
 
 CASE("H4: known and forgotten");
 
-// Many nodes say that they start.
+// Receives an `init` from each of the nodes with these numbers.
 static void flood(int first, int last)
 {
     for (int i = first; i <= last; i++) {
@@ -523,9 +533,9 @@ static void flood(int first, int last)
 
 static const bool seen_meanwhile[] = {false, true};
 
-TEST(h4_a_full_table_forgets_those_unseen_for_longest, .loops = COUNT(seen_meanwhile))
+TEST(h4_full_table_forgets_the_least_recently_seen_nodes, .loops = COUNT(seen_meanwhile))
 {
-    on_ring("a b");
+    given_ring("a b");
     hear_vers(s, "z", 5);
     at(s, 9);
     hear_ping(s, 0, "b a");
@@ -535,15 +545,17 @@ TEST(h4_a_full_table_forgets_those_unseen_for_longest, .loops = COUNT(seen_meanw
     }
     flood(201, 400);
     at(s, 17);
-    hear_ping(s, 0, "a b"); // E1: in slot 3 z is expected, if it is known; else m
+    // After this third beacon, z is expected to enter the ring if m still knows z (E1). Otherwise m
+    // itself is expected, and sends at 25.5 s.
+    hear_ping(s, 0, "a b");
     forget(s);
     at(s, 30);
     ck_assert_int_eq(strstr(transcript(s), "25.500 > ping m a b") == NULL, seen_meanwhile[_i]);
 }
 
-TEST(h4_nobody_on_the_ring_is_forgotten)
+TEST(h4_full_table_keeps_the_nodes_of_the_ring)
 {
-    on_ring("a b m");
+    given_ring("a b m");
     forget(s);
     flood(1, 2 * ENGINE_NODES_MIN);
     at(s, 10.5);
@@ -556,14 +568,14 @@ TEST(h4_the_table_is_bounded)
     for (int i = 0; i < 2 * ENGINE_NODES_MIN; i++) {
         char name[16];
         snprintf(name, sizeof name, "n%03d", i);
-        hear_at(2, (struct message){.type = MESSAGE_INIT, .node = name_of(name)});
+        receive_at(2, (struct message){.type = MESSAGE_INIT, .node = name_of(name)});
     }
     run_until(4.75);
     step_at(6.25, INPUT_TIMER);
     ck_assert_uint_eq(event_of(EVENT_SLOT)->members, ENGINE_NODES_MIN);
 }
 
-// Alone, how many are known in the slot that stands next after that time.
+// Returns the number of known nodes in the first `slot` event after the given time.
 static uint32_t members_after(double seconds)
 {
     uint32_t members = 0;
@@ -577,11 +589,11 @@ static uint32_t members_after(double seconds)
     return members;
 }
 
-// Two are known, so for 2 * (2 + 2) * 5 turns of up to 13.75.
-TEST(h4_who_is_unseen_for_as_long_as_the_ring_could_need_is_forgotten)
+// With two known nodes, m remembers x for 2 * (2 + 2) * 5 periods of 13.75 s.
+TEST(h4_unseen_node_is_forgotten_after_its_timeout)
 {
-    lead();
-    hear_at(7, (struct message){.type = MESSAGE_INIT, .node = name_of("x")});
+    given_own_turn();
+    receive_at(7, (struct message){.type = MESSAGE_INIT, .node = name_of("x")});
     ck_assert_uint_eq(members_after(7 + 40 * 13.75), 2);
     ck_assert_uint_eq(members_after(7 + 41 * 13.75 + 10), 1); // a slot later
 }
@@ -593,118 +605,121 @@ CASE("Any sequence of inputs");
 static const char *const names[] = {"a", "b", "c", "d", "e", "m", "x", "y"};
 enum { NAMES = sizeof names / sizeof *names };
 
+// The state of the random generator, and what the inputs and effects so far imply about m.
 static struct {
     uint64_t random;
     bool up, enabled, has_value, tagged;
-    bool leaves; // J2: it may still say so
+    bool may_send_last_vers; // m has just been disabled, and may announce that (J2)
     int64_t beacon_ns;
     bool members[NAMES];
-} any;
+} model;
 
-static uint32_t below(uint32_t bound)
+static uint32_t random_below(uint32_t bound)
 {
-    any.random = any.random * UINT64_C(6364136223846793005) + 1442695040888963407;
-    return (uint32_t)(any.random >> 33) % bound;
+    model.random = model.random * UINT64_C(6364136223846793005) + 1442695040888963407;
+    return (uint32_t)(model.random >> 33) % bound;
 }
 
-static uint32_t draw_any(void *context)
+static uint32_t random_for_engine(void *context)
 {
     (void)context;
-    return below(UINT32_MAX);
+    return random_below(UINT32_MAX);
 }
 
 static const uint8_t values[][1] = {{0xf6}, {0}, {1}, {7}};
 
-static struct value any_value(void)
+static struct value random_value(void)
 {
-    return (struct value){values[below(4)], 1};
+    return (struct value){values[random_below(4)], 1};
 }
 
-// A history without doubles: a few names from some place on.
+// Gives the message a random history without repeated names. The odd stride ensures that.
 static void fill_history(struct message *m)
 {
-    uint32_t first = below(NAMES), stride = 1 + 2 * below(NAMES / 2);
-    m->history.count = 1 + below(NAMES);
+    uint32_t first = random_below(NAMES), stride = 1 + 2 * random_below(NAMES / 2);
+    m->history.count = 1 + random_below(NAMES);
     for (uint32_t i = 0; i < m->history.count; i++) {
         m->history.names[i] = name_of(names[(first + i * stride) % NAMES]);
     }
     m->node = m->history.names[0];
 }
 
-static struct params any_params(void)
+static struct params random_params(void)
 {
     struct params params = params_default;
-    params.version = below(3);
-    params.cycle_ns = (5 + below(5)) * NS_PER_S;
-    params.gap_ns = (1 + below(4)) * NS_PER_S / 4;
-    params.nodes = (int32_t)below(6) - 1;
+    params.version = random_below(3);
+    params.cycle_ns = (5 + random_below(5)) * NS_PER_S;
+    params.gap_ns = (1 + random_below(4)) * NS_PER_S / 4;
+    params.nodes = (int32_t)random_below(6) - 1;
     params.nodes += params.nodes == 0;
     return params;
 }
 
-static void hear_any(void)
+static void receive_random_message(void)
 {
-    struct message m = {.type = (enum message_type)below(4), .value = any_value()};
+    struct message m = {.type = (enum message_type)random_below(4), .value = random_value()};
     fill_history(&m);
-    m.params = any_params();
-    m.nonce = below(2) * (1 + below(2000));
-    m.unready = m.type == MESSAGE_VERS && below(2) > 0;
-    m.left = m.type == MESSAGE_VERS && below(8) == 0;
-    m.successor =
-        m.type == MESSAGE_VERS && below(4) == 0 ? name_of(names[below(NAMES)]) : NAME_NONE;
+    m.params = random_params();
+    m.nonce = random_below(2) * (1 + random_below(2000));
+    m.unready = m.type == MESSAGE_VERS && random_below(2) > 0;
+    m.left = m.type == MESSAGE_VERS && random_below(8) == 0;
+    m.successor = m.type == MESSAGE_VERS && random_below(4) == 0
+                      ? name_of(names[random_below(NAMES)])
+                      : NAME_NONE;
     if (m.type == MESSAGE_VERS && name_equal(m.node, name_of("m"))) {
-        return; // J5: it would be silent for good
+        return; // m could conclude that its name is in use, and stop for good (J5)
     }
     step((struct input){.type = INPUT_MESSAGE, .message = &m});
 }
 
-static void enable_any(void)
+static void enable_or_disable(void)
 {
-    bool was_enabled = any.enabled;
-    any.enabled = below(3) > 0;
-    any.leaves = was_enabled && !any.enabled;
-    step((struct input){.type = any.enabled ? INPUT_ENABLE : INPUT_DISABLE});
+    bool was_enabled = model.enabled;
+    model.enabled = random_below(3) > 0;
+    model.may_send_last_vers = was_enabled && !model.enabled;
+    step((struct input){.type = model.enabled ? INPUT_ENABLE : INPUT_DISABLE});
 }
 
-static void set_any_value(void)
+static void set_random_value(void)
 {
-    struct value value = any_value();
-    any.has_value = !value_is_null(value);
+    struct value value = random_value();
+    model.has_value = !value_is_null(value);
     step((struct input){.type = INPUT_VALUE, .value = value});
 }
 
-// Sets parameters as a host may, with a higher version than the present ones have.
-static void set_any_params(void)
+// Sets parameters as a program may, with a higher version than the current ones.
+static void set_random_params(void)
 {
-    struct params params = any_params();
+    struct params params = random_params();
     params.version += engine_params(bare.engine)->version + 1;
     step((struct input){.type = INPUT_PARAMS, .params = &params});
 }
 
-static void hint_anything(void)
+static void report_random_presence(void)
 {
-    step((struct input){.type = below(2) > 0 ? INPUT_PEER_GONE : INPUT_PEER_PRESENT,
-                        .peer = {name_of(names[below(NAMES)]), below(3) * 1000}});
+    step((struct input){.type = random_below(2) > 0 ? INPUT_PEER_GONE : INPUT_PEER_PRESENT,
+                        .peer = {name_of(names[random_below(NAMES)]), random_below(3) * 1000}});
 }
 
-static void do_any(void)
+static void give_random_input(void)
 {
-    switch (below(20)) {
+    switch (random_below(20)) {
     case 0:
-        any.up = !any.up;
-        step((struct input){.type = any.up ? INPUT_LINK_UP : INPUT_LINK_DOWN});
+        model.up = !model.up;
+        step((struct input){.type = model.up ? INPUT_LINK_UP : INPUT_LINK_DOWN});
         break;
     case 1:
-        enable_any();
+        enable_or_disable();
         break;
     case 2:
-        set_any_value();
+        set_random_value();
         break;
     case 3:
-        step((struct input){.type = INPUT_ACK, .sent_ns = bare.now_ns - below(9) * NS_PER_S});
+        step(
+            (struct input){.type = INPUT_ACK, .sent_ns = bare.now_ns - random_below(9) * NS_PER_S});
         break;
     case 4:
-        set_any_params();
+        set_random_params();
         break;
     case 5:
     case 6:
@@ -713,112 +728,113 @@ static void do_any(void)
         break;
     case 8:
     case 9:
-        hint_anything();
+        report_random_presence();
         break;
     case 10:
-        step((struct input){.type = INPUT_HAND_OVER_TURN, .name = name_of(names[below(NAMES)])});
+        step((struct input){.type = INPUT_HAND_OVER_TURN,
+                            .name = name_of(names[random_below(NAMES)])});
         break;
     default:
-        hear_any();
+        receive_random_message();
         break;
     }
 }
 
-// H4: who joins was not there, who leaves was.
-static void watch_member(const struct event *event)
+// Only a node that is no member may join, and only a member may leave (H4).
+static void check_member_event(const struct event *event)
 {
     bool joins = event->type == EVENT_JOIN;
     for (int i = 0; i < NAMES; i++) {
         if (name_equal(event->who, name_of(names[i]))) {
-            ck_assert_msg(any.members[i] != joins, "H4: %s", names[i]);
-            any.members[i] = joins;
+            ck_assert_msg(model.members[i] != joins, "H4: %s", names[i]);
+            model.members[i] = joins;
         }
     }
 }
 
-static void watch_event(const struct event *event)
+static void check_event(const struct event *event)
 {
     bool begins = event->type == EVENT_TAG;
     bool ends = event->type == EVENT_UNTAG || event->type == EVENT_DETAG;
     if (begins || ends || event->type == EVENT_RENEW) {
-        ck_assert_msg(any.tagged != begins, "I5: event %d while %d", event->type, any.tagged);
-        any.tagged = !ends;
+        ck_assert_msg(model.tagged != begins, "I5: event %d while %d", event->type, model.tagged);
+        model.tagged = !ends;
     } else if (event->type == EVENT_JOIN || event->type == EVENT_LEAVE) {
-        watch_member(event);
+        check_member_event(event);
     }
 }
 
-static void watch_send(const struct message *m)
+static void check_sent_message(const struct message *m)
 {
-    bool farewell = any.leaves && m->type == MESSAGE_VERS;
-    ck_assert_msg(any.up && (any.enabled || farewell), "J2, J3: sent %d", m->type);
-    any.leaves &= !farewell; // once
+    bool is_last_vers = model.may_send_last_vers && m->type == MESSAGE_VERS;
+    ck_assert_msg(model.up && (model.enabled || is_last_vers), "J2, J3: sent %d", m->type);
+    model.may_send_last_vers &= !is_last_vers; // only one is allowed
     if (m->type == MESSAGE_VERS) {
-        ck_assert_msg(m->unready == !(any.enabled && any.has_value), "J2: %d", m->unready);
+        ck_assert_msg(m->unready == !(model.enabled && model.has_value), "J2: %d", m->unready);
     } else if (m->type == MESSAGE_PING) {
-        ck_assert_msg(bare.now_ns - any.beacon_ns >= engine_params(bare.engine)->gap_ns, "W1");
-        ck_name(m->history.names[0], "m");
-        any.beacon_ns = bare.now_ns;
+        ck_assert_msg(bare.now_ns - model.beacon_ns >= engine_params(bare.engine)->gap_ns, "W1");
+        expect_name(m->history.names[0], "m");
+        model.beacon_ns = bare.now_ns;
     }
 }
 
-static void watch(void)
+static void check_effects(void)
 {
     ck_assert_uint_le(bare.effects.count, EFFECTS_MAX);
     for (uint32_t i = 0; i < bare.effects.count; i++) {
         const struct effect *effect = &bare.effects.items[i];
         if (effect->type == EFFECT_EVENT) {
-            watch_event(&effect->event);
+            check_event(&effect->event);
         } else if (effect->type == EFFECT_SEND) {
-            watch_send(&effect->send);
+            check_sent_message(&effect->send);
         }
     }
     bare.effects.count = 0;
-    any.leaves = false;
-    ck_assert_int_eq(engine_tagged_until_ns(bare.engine) != 0, any.tagged);
+    model.may_send_last_vers = false;
+    ck_assert_int_eq(engine_tagged_until_ns(bare.engine) != 0, model.tagged);
 }
 
-// Whatever was due at this time is over and done with after a few steps.
-static void settle(void)
+// Runs the timers that are due. A few steps must suffice to move the deadline into the future.
+static void run_due_timers(void)
 {
     for (int i = 0; i < 4 && engine_deadline_ns(bare.engine) <= bare.now_ns; i++) {
         step((struct input){.type = INPUT_TIMER});
-        watch();
+        check_effects();
     }
     ck_assert_int_gt(engine_deadline_ns(bare.engine), bare.now_ns);
 }
 
-// Mostly to the very deadline, now and then late.
+// Advances the clock to the deadline, or by a random time that may make the timer late.
 static void let_time_pass(void)
 {
     int64_t due_ns = engine_deadline_ns(bare.engine);
-    uint32_t how = below(8);
+    uint32_t how = random_below(8);
     if (how < 4 && due_ns != NEVER && due_ns > bare.now_ns) {
         bare.now_ns = due_ns;
     } else if (how < 7) {
-        bare.now_ns += below(1000) * (NS_PER_S / 1000);
+        bare.now_ns += random_below(1000) * (NS_PER_S / 1000);
     } else {
-        bare.now_ns += below(30) * NS_PER_S;
+        bare.now_ns += random_below(30) * NS_PER_S;
     }
 }
 
 enum { SEEDS = 40 };
 
-TEST(i7_no_sequence_of_inputs_breaks_the_promises_of_the_door, .loops = SEEDS)
+TEST(i7_random_inputs_break_no_invariant_of_the_engine, .loops = SEEDS)
 {
-    memset(any.members, 0, sizeof any.members);
-    any.random = (uint64_t)_i;
-    any.up = any.tagged = any.leaves = false;
-    any.enabled = any.has_value = true;
-    any.beacon_ns = INT64_MIN / 2;
-    bare.config.get_random = draw_any;
+    memset(model.members, 0, sizeof model.members);
+    model.random = (uint64_t)_i;
+    model.up = model.tagged = model.may_send_last_vers = false;
+    model.enabled = model.has_value = true;
+    model.beacon_ns = INT64_MIN / 2;
+    bare.config.get_random = random_for_engine;
     bare.config.echoes = _i % 2 == 0;
     bare.config.lease_ns = _i % 3 * 6 * NS_PER_S;
     bare.engine = engine_init(bare.memory, &bare.config);
     for (int i = 0; i < 3000; i++) {
         let_time_pass();
-        do_any();
-        watch();
-        settle();
+        give_random_input();
+        check_effects();
+        run_due_timers();
     }
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MIT
-// The table of known nodes by itself: finding by name, the order of E1, and who is the next to be
-// forgotten (H4). Ages are written as letters, the one unseen for longest first.
+// Tests the table of known nodes, without an engine: lookup by name, the order by hash in which
+// nodes enter the ring (E1), and the queue by age that decides which node is forgotten next (H4).
+// The rules are in doc/protocol/beacons.md.
+//
+// Each test starts with an empty table. A queue is written as a string of one-letter names, with
+// the least recently seen node first.
 
 #include "core/base/nodes.h"
 #include "harness/test.h"
@@ -44,18 +48,18 @@ static void add_letters(const char *letters)
     }
 }
 
-static void forget_letter(char letter)
+static void remove_letter(char letter)
 {
     nodes_remove(&nodes, find((char[]){letter, '\0'}));
 }
 
-static void see(char letter)
+static void mark_seen(char letter)
 {
     nodes_touch(&nodes, find((char[]){letter, '\0'}), 1);
 }
 
-// Asserts that the queue reads so, from either end.
-static void ck_ages(const char *letters)
+// Asserts that the queue by age has exactly these nodes, by following its links in both directions.
+static void expect_queue(const char *letters)
 {
     size_t count = strlen(letters);
     node_id id = nodes.oldest;
@@ -71,18 +75,18 @@ static void ck_ages(const char *letters)
     ck_assert_uint_eq(nodes.count, count);
 }
 
-// As many names as the table holds.
-static const char *numbered(int number)
+// Returns a distinct name for each number. The text is valid until the next call.
+static const char *numbered_name(int number)
 {
     static char text[16];
     snprintf(text, sizeof text, "node-%d", number);
     return text;
 }
 
-static void fill(void)
+static void fill_table(void)
 {
     for (int i = 0; i < CAPACITY; i++) {
-        add(numbered(i));
+        add(numbered_name(i));
     }
 }
 
@@ -91,19 +95,20 @@ static void fill(void)
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("Names and ids");
 
-TEST(an_empty_table_knows_nobody)
+TEST(empty_table_finds_no_node)
 {
     ck_assert_uint_eq(find("a"), NODE_UNKNOWN);
-    ck_ages("");
+    expect_queue("");
 }
 
-TEST(the_first_has_the_id_0_which_is_this_node)
+// The engine adds its own node first, and relies on that node's id being 0.
+TEST(ids_are_assigned_from_0)
 {
     ck_assert_uint_eq(add("m"), 0);
     ck_assert_uint_eq(add("a"), 1);
 }
 
-TEST(a_name_is_found_and_no_other)
+TEST(lookup_matches_only_the_whole_name)
 {
     node_id id = add("host.example");
     ck_assert_uint_eq(find("host.example"), id);
@@ -111,7 +116,7 @@ TEST(a_name_is_found_and_no_other)
     ck_assert_uint_eq(find("host.example2"), NODE_UNKNOWN);
 }
 
-TEST(a_name_is_kept_by_the_table)
+TEST(table_stores_a_copy_of_the_name)
 {
     char text[] = "abc";
     node_id id = nodes_add(&nodes, (struct name){text, 2}, 0);
@@ -130,19 +135,19 @@ TEST(the_longest_name_ends_in_nul)
     ck_assert_uint_eq(find(text), id);
 }
 
-TEST(a_full_table_finds_everybody_by_name)
+TEST(full_table_finds_every_node_by_name)
 {
     node_id ids[CAPACITY];
     for (int i = 0; i < CAPACITY; i++) {
-        ids[i] = add(numbered(i));
+        ids[i] = add(numbered_name(i));
     }
     for (int i = 0; i < CAPACITY; i++) {
-        ck_assert_uint_eq(find(numbered(i)), ids[i]);
+        ck_assert_uint_eq(find(numbered_name(i)), ids[i]);
     }
-    ck_assert_uint_eq(find(numbered(CAPACITY)), NODE_UNKNOWN);
+    ck_assert_uint_eq(find(numbered_name(CAPACITY)), NODE_UNKNOWN);
 }
 
-TEST(nothing_is_known_of_a_new_node)
+TEST(new_node_has_only_the_time_at_which_it_was_seen)
 {
     const struct node *node = nodes_get(&nodes, nodes_add(&nodes, name_of("a"), 77));
     ck_assert_int_eq(node->seen_ns, 77);
@@ -155,7 +160,7 @@ TEST(nothing_is_known_of_a_new_node)
 
 CASE("E1: the order of (hash, name)");
 
-static void ck_sorted(void)
+static void expect_sorted_by_hash(void)
 {
     for (uint32_t rank = 0; rank < nodes.count; rank++) {
         node_id id = nodes.order[rank];
@@ -170,27 +175,27 @@ static void ck_sorted(void)
 
 TEST(e1_nodes_are_sorted_by_hash)
 {
-    fill();
+    fill_table();
     ck_assert_uint_eq(nodes.count, CAPACITY);
-    ck_sorted();
+    expect_sorted_by_hash();
 }
 
 TEST(e1_nodes_stay_sorted_when_some_are_forgotten)
 {
-    fill();
+    fill_table();
     for (int i = 0; i < CAPACITY; i += 3) {
-        nodes_remove(&nodes, find(numbered(i)));
+        nodes_remove(&nodes, find(numbered_name(i)));
     }
     ck_assert_uint_eq(nodes.count, CAPACITY - (CAPACITY + 2) / 3);
-    ck_sorted();
+    expect_sorted_by_hash();
     for (int i = 0; i < CAPACITY; i++) {
-        ck_assert((find(numbered(i)) == NODE_UNKNOWN) == (i % 3 == 0));
+        ck_assert((find(numbered_name(i)) == NODE_UNKNOWN) == (i % 3 == 0));
     }
 }
 
-TEST(e1_of_equal_hashes_the_name_decides)
+TEST(e1_name_breaks_a_tie_between_equal_hashes)
 {
-    // As if the names had one hash: sorted in by hand, since nobody knows two such names.
+    // No two names with the same hash are known, so the test sets the hashes and the order itself.
     add_letters("bd");
     node_id b = find("b"), d = find("d");
     nodes_get(&nodes, b)->hash = nodes_get(&nodes, d)->hash = 1;
@@ -200,82 +205,82 @@ TEST(e1_of_equal_hashes_the_name_decides)
     ck_assert_uint_eq(nodes_sorted_position(&nodes, d), 1);
 }
 
-// --- H4: who is the next to be forgotten -------------------------------------------------------
+// --- H4: which node is forgotten next ----------------------------------------------------------
 
 CASE("H4: who is the next to be forgotten");
 
-TEST(h4_the_one_added_first_is_unseen_for_longest)
+TEST(h4_new_nodes_are_queued_in_the_order_of_addition)
 {
     add_letters("abc");
-    ck_ages("abc");
+    expect_queue("abc");
 }
 
 static const struct {
     char seen;
-    const char *ages;
+    const char *queue;
 } seen[] = {{'a', "bcda"}, {'b', "acdb"}, {'c', "abdc"}, {'d', "abcd"}};
 
-TEST(h4_one_that_is_seen_is_the_last_to_be_forgotten, .loops = COUNT(seen))
+TEST(h4_seen_node_moves_to_the_end_of_the_queue, .loops = COUNT(seen))
 {
     add_letters("abcd");
-    see(seen[_i].seen);
-    ck_ages(seen[_i].ages);
+    mark_seen(seen[_i].seen);
+    expect_queue(seen[_i].queue);
 }
 
-TEST(h4_when_a_node_was_seen_is_kept)
+TEST(h4_seeing_a_node_updates_only_its_own_time)
 {
     add_letters("ab");
     nodes_touch(&nodes, find("a"), 5);
     ck_assert_int_eq(nodes_get(&nodes, find("a"))->seen_ns, 5);
-    nodes_touch(&nodes, find("a"), 7); // it is the newest already
+    nodes_touch(&nodes, find("a"), 7); // a is already the most recently seen node
     ck_assert_int_eq(nodes_get(&nodes, find("a"))->seen_ns, 7);
     ck_assert_int_eq(nodes_get(&nodes, find("b"))->seen_ns, 0);
 }
 
 static const struct {
     char removed;
-    const char *ages;
+    const char *queue;
 } removed[] = {{'a', "bcd"}, {'b', "acd"}, {'d', "abc"}};
 
-TEST(h4_the_queue_closes_behind_one_that_is_forgotten, .loops = COUNT(removed))
+TEST(h4_queue_stays_intact_after_a_removal, .loops = COUNT(removed))
 {
     add_letters("abcd");
-    forget_letter(removed[_i].removed);
-    ck_ages(removed[_i].ages);
+    remove_letter(removed[_i].removed);
+    expect_queue(removed[_i].queue);
     ck_assert_uint_eq(find((char[]){removed[_i].removed, '\0'}), NODE_UNKNOWN);
     add_letters("e");
-    see(removed[_i].ages[0]);
-    char ages[8];
-    snprintf(ages, sizeof ages, "%se%c", removed[_i].ages + 1, removed[_i].ages[0]);
-    ck_ages(ages);
+    mark_seen(removed[_i].queue[0]);
+    char queue[8];
+    snprintf(queue, sizeof queue, "%se%c", removed[_i].queue + 1, removed[_i].queue[0]);
+    expect_queue(queue);
 }
 
-TEST(h4_the_last_one_can_be_forgotten)
+TEST(h4_table_is_usable_after_its_only_node_is_removed)
 {
     add_letters("a");
-    forget_letter('a');
-    ck_ages("");
+    remove_letter('a');
+    expect_queue("");
     add_letters("bc");
-    ck_ages("bc");
+    expect_queue("bc");
 }
 
-TEST(h4_the_places_of_the_forgotten_are_used_again)
+TEST(h4_entries_of_removed_nodes_are_reused)
 {
-    fill();
+    fill_table();
     for (int i = 0; i < 5 * CAPACITY; i++) {
         nodes_remove(&nodes, nodes.oldest);
         if (i % 2 == 0) {
             nodes_remove(&nodes, nodes.oldest);
-            add(numbered(10000 + i));
+            add(numbered_name(10000 + i));
         }
-        add(numbered(CAPACITY + i));
+        add(numbered_name(CAPACITY + i));
         ck_assert_uint_eq(nodes.count, CAPACITY);
     }
     ck_assert_uint_eq(nodes.used, CAPACITY);
-    ck_sorted();
+    expect_sorted_by_hash();
 }
 
-TEST(h4_whoever_takes_a_place_inherits_nothing)
+TEST(h4_reused_entry_keeps_nothing_of_the_removed_node)
 {
     node_id id = add("a");
     *nodes_get(&nodes, id) = (struct node){
@@ -292,7 +297,7 @@ TEST(h4_whoever_takes_a_place_inherits_nothing)
         .len = 1,
         .text = "a",
     };
-    forget_letter('a');
+    remove_letter('a');
     ck_assert_uint_eq(add("b"), id);
     const struct node *node = nodes_get(&nodes, id);
     ck_assert_int_eq(node->hist_ns, INT64_MIN);
