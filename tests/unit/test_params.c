@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Parameters: their bounds, and which of two sets stands (V1).
+// Tests a group's parameters, such as the cycle and the gap: their defaults and bounds, which of
+// two sets wins (rule V1 in doc/protocol/beacons.md), and the values that are derived from them.
 #include <string.h>
 
 #include "core/wire/codec.h"
@@ -10,7 +11,7 @@
 
 CASE("params");
 
-TEST(the_defaults_are_those_of_the_paper)
+TEST(defaults_have_the_documented_values_and_are_valid)
 {
     const struct params *p = &params_default;
     ck_assert_int_eq(p->version, 0);
@@ -27,8 +28,9 @@ TEST(the_defaults_are_those_of_the_paper)
 
 enum field { FIELD_VERSION, FIELD_CYCLE, FIELD_GAP, FIELD_NODES, FIELD_SPLITS, FIELD_N_HOSTS };
 
-// A set in which one number alone can be at fault.
-static struct params with(enum field field, int64_t number)
+// Returns a set with this number in one field. The other fields are chosen so that only this
+// field's own bounds can make the set invalid.
+static struct params params_with(enum field field, int64_t number)
 {
     struct params p = params_default;
     p.gap_ns = 10 * MS;
@@ -69,26 +71,26 @@ static const struct {
     {FIELD_N_HOSTS, 1, 1000000, "n_hosts must be 1 to 1000000"},
 };
 
-TEST(each_number_has_its_bounds, .loops = COUNT(bounds))
+TEST(each_parameter_is_valid_exactly_within_its_bounds, .loops = COUNT(bounds))
 {
-    struct params low = with(bounds[_i].field, bounds[_i].low);
-    struct params high = with(bounds[_i].field, bounds[_i].high);
-    struct params below = with(bounds[_i].field, bounds[_i].low - 1);
-    struct params above = with(bounds[_i].field, bounds[_i].high + 1);
+    struct params low = params_with(bounds[_i].field, bounds[_i].low);
+    struct params high = params_with(bounds[_i].field, bounds[_i].high);
+    struct params below = params_with(bounds[_i].field, bounds[_i].low - 1);
+    struct params above = params_with(bounds[_i].field, bounds[_i].high + 1);
     ck_assert_ptr_null(params_validate(&low));
     ck_assert_ptr_null(params_validate(&high));
     ck_assert_pstr_eq(params_validate(&below), bounds[_i].allowed);
     ck_assert_pstr_eq(params_validate(&above), bounds[_i].allowed);
 }
 
-TEST(all_nodes_are_minus_1_and_no_other_number_below_1)
+TEST(nodes_may_be_minus_1_but_not_minus_2)
 {
-    struct params all = with(FIELD_NODES, -1), fewer = with(FIELD_NODES, -2);
+    struct params all = params_with(FIELD_NODES, -1), fewer = params_with(FIELD_NODES, -2);
     ck_assert_ptr_null(params_validate(&all));
     ck_assert_ptr_nonnull(params_validate(&fewer));
 }
 
-TEST(a_cycle_holds_three_gaps)
+TEST(cycle_must_be_at_least_three_gaps)
 {
     struct params p = params_default;
     p.cycle_ns = 3 * p.gap_ns;
@@ -97,19 +99,21 @@ TEST(a_cycle_holds_three_gaps)
     ck_assert_pstr_eq(params_validate(&p), "cycle must be at least 3 gap");
 }
 
-// --- V1: which set stands ----------------------------------------------------------------------
+// --- V1: which set wins ------------------------------------------------------------------------
 
-TEST(v1_the_higher_version_stands_whatever_is_in_it)
+TEST(v1_higher_version_wins_even_with_a_lower_encoding)
 {
-    // 0.1 has the longer float, and so the higher encoding.
-    struct params low = with(FIELD_CYCLE, 100 * MS), high = with(FIELD_CYCLE, 86400 * NS_PER_S);
+    // A cycle of 0.1 s needs the longer float, and so has the higher encoding.
+    struct params low = params_with(FIELD_CYCLE, 100 * MS),
+                  high = params_with(FIELD_CYCLE, 86400 * NS_PER_S);
     low.version = 7;
     high.version = 8;
     ck_assert_int_gt(params_compare(&high, &low), 0);
     ck_assert_int_lt(params_compare(&low, &high), 0);
 }
 
-// Numbers whose encodings are of each length: floats of 2, 4 and 8 bytes, integers of 1, 2, 3, 5.
+// These numbers cover each length of encoding: floats of 2, 4 and 8 bytes, and integers of 1, 2, 3
+// and 5 bytes.
 static const int64_t cycles_ns[] = {100 * MS,         1500 * MS,        2000 * MS,       10001 * MS,
                                     65504 * NS_PER_S, 65537 * NS_PER_S, 86400 * NS_PER_S};
 static const int64_t gaps_ns[] = {10 * MS, 31250000, 33 * MS};
@@ -121,7 +125,7 @@ enum {
     SETS = 2 * COUNT(n_hosts) * COUNT(splits) * COUNT(nodes) * COUNT(gaps_ns) * COUNT(cycles_ns)
 };
 
-// The i-th of all sets that can be made of these.
+// Returns the i-th combination of the numbers above.
 static struct params make_set(size_t i)
 {
     struct params p = params_default;
@@ -136,7 +140,7 @@ static struct params make_set(size_t i)
 
 struct encoded {
     struct params params;
-    uint8_t packet[160]; // and zeros behind
+    uint8_t packet[160]; // padded with zeros
 };
 
 static struct encoded encode(size_t i)
@@ -152,7 +156,7 @@ static int sign(int number)
     return (number > 0) - (number < 0);
 }
 
-TEST(v1_at_equal_versions_the_higher_encoding_stands)
+TEST(v1_higher_encoding_wins_at_equal_versions)
 {
     static struct encoded sets[SETS];
     for (size_t i = 0; i < SETS; i++) {
@@ -178,19 +182,19 @@ static const struct {
     {10.001, 8}, {1.0009765625, 2}, {1.00048828125, 4}, {86400.0001, 8},
 };
 
-TEST(a_number_of_seconds_has_its_shortest_float, .loops = COUNT(floats))
+TEST(seconds_use_the_shortest_exact_float, .loops = COUNT(floats))
 {
     ck_assert_int_eq(params_float_bytes(floats[_i].seconds), floats[_i].bytes);
 }
 
-// --- What follows from them --------------------------------------------------------------------
+// --- Derived values ----------------------------------------------------------------------------
 
-TEST(a_ring_has_2_to_64_places)
+TEST(ring_size_is_between_2_and_64)
 {
-    static const int places[][2] = {{-1, 64}, {1, 2}, {2, 2}, {3, 3}, {64, 64}};
-    for (size_t i = 0; i < COUNT(places); i++) {
-        struct params p = with(FIELD_NODES, places[i][0]);
-        ck_assert_int_eq(params_ring_size(&p), places[i][1]);
+    static const int sizes[][2] = {{-1, 64}, {1, 2}, {2, 2}, {3, 3}, {64, 64}};
+    for (size_t i = 0; i < COUNT(sizes); i++) {
+        struct params p = params_with(FIELD_NODES, sizes[i][0]);
+        ck_assert_int_eq(params_ring_size(&p), sizes[i][1]);
     }
 }
 

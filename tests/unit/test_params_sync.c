@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The parameters on the wire (V1): which set stands, who answers an older one and when, and what
-// follows from a new one at once. This node has version 5; in "> vers 5" it is shown.
+// Tests how nodes agree on one set of parameters, such as the cycle and the gap (rule V1 in
+// doc/protocol/beacons.md): which set wins, which node responds to a losing set and when, and how a
+// new set takes effect.
+//
+// Each test drives one engine, the node m, through script.h, which also explains the transcripts.
+// Times are in seconds. m starts with version 5, a cycle of 10 s and a gap of 1.5 s. In a
+// transcript, "> vers 5" means that m sends its set of version 5, "setup 6 by y" that it adopts y's
+// version 6, and "V1: y" that it rejects y's set.
 
 #include "harness/test.h"
 #include "script.h"
@@ -10,13 +16,13 @@
 #define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
 
 static struct script *s;
-static struct params mine; // of the start
+static struct params initial_set; // m's parameters at its start
 
 static void set_up(void)
 {
     s = script_new();
     script_config(s)->params.version = 5;
-    mine = script_config(s)->params;
+    initial_set = script_config(s)->params;
 }
 
 static void tear_down(void)
@@ -26,17 +32,17 @@ static void tear_down(void)
 
 // --- Helpers -----------------------------------------------------------------------------------
 
-static void listening(void)
+static void given_listening(void)
 {
     at(s, 1);
     link_up(s);
     forget(s);
 }
 
-// a spoke at 2 with this ring, a and b are ours, and it is 5.
-static void on_ring(const char *ring)
+// a and b run actord, and a sent a beacon with the history `ring` at 2 s. The time is 5 s.
+static void given_ring(const char *ring)
 {
-    listening();
+    given_listening();
     hear_vers(s, "a", 5);
     hear_vers(s, "b", 5);
     at(s, 2);
@@ -45,22 +51,22 @@ static void on_ring(const char *ring)
     forget(s);
 }
 
-// Mine, but for the version and the cycle.
+// Returns m's initial set with another version and cycle.
 static struct params set_of(int64_t version, int cycle_s)
 {
-    struct params params = mine;
+    struct params params = initial_set;
     params.version = version;
     params.cycle_ns = cycle_s * NS_PER_S;
     return params;
 }
 
-static void hear_set(int64_t version, int cycle_s)
+static void receive_set_from_y(int64_t version, int cycle_s)
 {
     struct params params = set_of(version, cycle_s);
     hear_params(s, "y", &params);
 }
 
-// --- Which set stands --------------------------------------------------------------------------
+// --- Which set wins ----------------------------------------------------------------------------
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("V1: which set stands");
@@ -73,86 +79,87 @@ static const struct {
     {6, 10, "5.000 setup 6 by y\n"},
     {4, 10, "5.000   V1: y\n5.750 > vers 5\n"},
     {5, 10, ""},
-    {5, 11, "5.000 setup 5 by y\n5.000 > vers 5\n"}, // equal versions: the higher encoding
+    {5, 11, "5.000 setup 5 by y\n5.000 > vers 5\n"}, // the higher encoding breaks a tie
     {5, 9, "5.000   V1: y\n5.750 > vers 5\n"},
 };
 
-TEST(v1_the_higher_set_stands, .loops = COUNT(sets))
+TEST(v1_higher_set_is_adopted_and_lower_set_gets_a_response, .loops = COUNT(sets))
 {
-    on_ring("a m b");
-    hear_set(sets[_i].version, sets[_i].cycle_s);
+    given_ring("a m b");
+    receive_set_from_y(sets[_i].version, sets[_i].cycle_s);
     at(s, 9);
     expect(s, sets[_i].outcome);
 }
 
-TEST(v1_what_was_taken_is_mine_from_then_on)
+TEST(v1_adopted_set_is_the_one_sent_in_later_responses)
 {
-    on_ring("a m b");
-    hear_set(6, 9);
-    hear_set(5, 20);
+    given_ring("a m b");
+    receive_set_from_y(6, 9);
+    receive_set_from_y(5, 20);
     at(s, 9);
     expect(s, "5.000 setup 6 by y\n"
               "5.000   V1: y\n"
               "5.750 > vers 6\n");
 }
 
-TEST(v1_a_locked_node_refuses_and_says_so)
+TEST(v1_locked_node_rejects_and_reports_a_higher_set)
 {
     script_config(s)->locked = true;
-    on_ring("a m b");
-    hear_set(6, 9);
+    given_ring("a m b");
+    receive_set_from_y(6, 9);
     at(s, 9);
-    expect(s, "5.000   V1: y\n" // once
+    expect(s, "5.000   V1: y\n" // only for the first rejected set
               "5.000 ! new parameters, while ours are locked\n");
-    hear_set(6, 8);
+    receive_set_from_y(6, 8);
     expect(s, "9.000 ! new parameters, while ours are locked\n");
 }
 
-TEST(v1_a_locked_node_answers_an_older_set)
+TEST(v1_locked_node_responds_to_an_older_set)
 {
     script_config(s)->locked = true;
-    on_ring("a m b");
-    hear_set(4, 9);
+    given_ring("a m b");
+    receive_set_from_y(4, 9);
     at(s, 9);
     expect(s, "5.000   V1: y\n"
               "5.750 > vers 5\n");
 }
 
-// --- Who takes over whose --------------------------------------------------------------------
+// --- Equal versions: the set that is in use wins ---------------------------------------------
 
 CASE("V1: who takes over whose");
 
-static void alone(void)
+static void given_alone(void)
 {
-    listening();
+    given_listening();
     at(s, 7);
     forget(s);
 }
 
-static void in_a_group(void)
+static void given_group(void)
 {
-    on_ring("a m b");
+    given_ring("a m b");
 }
 
-// Of equal versions: mine is in use like this, the other one like that. Which stands, if the other
-// one is lower, and if it is greater?
+// `begin` determines how widely m's set is used, and `theirs` how widely y's is: for no beacon yet,
+// by a lone node, or by a group. The flags show whether m adopts y's set of the same version if its
+// encoding is lower, and if it is greater.
 static const struct {
     void (*begin)(void);
     enum params_usage theirs;
     bool takes_lower, takes_greater;
 } meetings[] = {
-    {listening, USE_NONE, false, true},   // two that come at one time
-    {listening, USE_LONE, true, true},    // one that comes
-    {listening, USE_GROUP, true, true},   //
-    {alone, USE_NONE, false, false},      // one that runs, and is found
-    {alone, USE_LONE, false, true},       // two that were alone
-    {alone, USE_GROUP, true, true},       // one that was alone, and finds a group
-    {in_a_group, USE_NONE, false, false}, //
-    {in_a_group, USE_LONE, false, false}, //
-    {in_a_group, USE_GROUP, false, true}, // two groups
+    {given_listening, USE_NONE, false, true}, // two newcomers
+    {given_listening, USE_LONE, true, true},  // a newcomer finds a lone node
+    {given_listening, USE_GROUP, true, true}, // a newcomer finds a group
+    {given_alone, USE_NONE, false, false},    // a lone node meets a newcomer
+    {given_alone, USE_LONE, false, true},     // two lone nodes
+    {given_alone, USE_GROUP, true, true},     // a lone node finds a group
+    {given_group, USE_NONE, false, false},    // a group meets a newcomer
+    {given_group, USE_LONE, false, false},    // a group meets a lone node
+    {given_group, USE_GROUP, false, true},    // two groups
 };
 
-TEST(v1_of_equal_versions_the_one_in_use_stands, .loops = COUNT(meetings))
+TEST(v1_more_widely_used_set_wins_at_equal_versions, .loops = COUNT(meetings))
 {
     struct params lower = set_of(5, 9), greater = set_of(5, 11);
     for (int i = 0; i < 2; i++) {
@@ -165,50 +172,50 @@ TEST(v1_of_equal_versions_the_one_in_use_stands, .loops = COUNT(meetings))
     }
 }
 
-TEST(v1_a_higher_version_stands_whoever_has_it)
+TEST(v1_higher_version_wins_even_if_unused)
 {
     struct params higher = set_of(6, 9);
-    in_a_group();
+    given_group();
     hear_used(s, "y", &higher, USE_NONE);
     expect(s, "5.000 setup 6 by y\n");
 }
 
-TEST(v1_a_python_set_is_that_of_a_lone_node, .loops = 2)
+TEST(v1_set_of_a_python_node_counts_as_that_of_a_lone_node, .loops = 2)
 {
     struct params lower = set_of(5, 9), greater = set_of(5, 11);
-    (_i == 0 ? listening : in_a_group)();
+    (_i == 0 ? given_listening : given_group)();
     hear_python_set(s, "p", _i == 0 ? &lower : &greater);
     ck_assert_int_eq(strstr(transcript(s), "setup 5 by p") != NULL, _i == 0);
 }
 
-TEST(v1_a_node_tells_who_runs_by_its_set)
+TEST(v1_vers_reports_how_widely_the_set_is_used)
 {
-    struct params own = mine;
+    struct params own = initial_set;
     at(s, 1);
     link_up(s);
     ck_assert_int_eq(sent_use(s), USE_NONE);
     at(s, 7);
-    hear_set(4, 9); // it is answered
+    receive_set_from_y(4, 9); // m responds with a `vers`
     ck_assert_int_eq(sent_use(s), USE_LONE);
-    hear_used(s, "y", &own, USE_NONE); // a newcomer that has the same
+    hear_used(s, "y", &own, USE_NONE); // a newcomer with the same set
     at(s, 12);
-    hear_set(4, 9);
+    receive_set_from_y(4, 9);
     ck_assert_int_eq(sent_use(s), USE_GROUP);
 }
 
-TEST(v1_a_newcomer_that_has_the_group_s_set_is_of_the_group)
+TEST(v1_set_shared_with_a_running_node_beats_that_of_a_lone_node)
 {
-    struct params own = mine, greater = set_of(5, 11);
-    listening();
+    struct params own = initial_set, greater = set_of(5, 11);
+    given_listening();
     hear_used(s, "a", &own, USE_LONE);
     hear_used(s, "y", &greater, USE_LONE);
     expect(s, "1.000   V1: y\n");
 }
 
-TEST(v1_a_set_that_is_taken_over_is_told_on)
+TEST(v1_adopted_set_of_the_same_version_is_announced_after_a_random_delay)
 {
     struct params lower = set_of(5, 9);
-    listening();
+    given_listening();
     script_draws(s, (double[]){0.5}, 1);
     hear_used(s, "a", &lower, USE_LONE);
     at(s, 1.76);
@@ -217,10 +224,10 @@ TEST(v1_a_set_that_is_taken_over_is_told_on)
     ck_assert_int_eq(sent_use(s), USE_GROUP);
 }
 
-// Whoever was there may have heard neither: the two have met since.
-TEST(v1_a_newcomer_that_heard_a_turn_and_no_set_tells_its_own_again, .loops = 2)
+// In run 1, m receives a beacon but no set. The running nodes may then have missed m's set too.
+TEST(v1_newcomer_repeats_its_set_if_it_receives_a_beacon_but_no_set, .loops = 2)
 {
-    listening();
+    given_listening();
     if (_i == 0) {
         hear_vers(s, "a", 5);
     }
@@ -230,11 +237,11 @@ TEST(v1_a_newcomer_that_heard_a_turn_and_no_set_tells_its_own_again, .loops = 2)
     expect(s, _i == 0 ? "2.600   J1: a\n" : "2.600   J1: a\n2.600 > vers 5\n");
 }
 
-// a has the same set as m, or another, and takes the first turn.
-TEST(v1_a_set_is_in_use_when_one_that_has_it_takes_a_turn, .loops = 2)
+// a takes the first turn, with m's set in run 0 and with another set in run 1.
+TEST(v1_set_counts_as_used_once_a_node_with_it_sends_a_beacon, .loops = 2)
 {
-    struct params same = mine, greater = set_of(5, 11), other = set_of(5, 9);
-    listening();
+    struct params same = initial_set, greater = set_of(5, 11), other = set_of(5, 9);
+    given_listening();
     hear_used(s, "b", &same, USE_NONE);
     hear_used(s, "a", _i == 0 ? &same : &other, USE_NONE);
     hear_ping(s, 0, "a");
@@ -243,12 +250,12 @@ TEST(v1_a_set_is_in_use_when_one_that_has_it_takes_a_turn, .loops = 2)
     ck_assert_int_eq(strstr(transcript(s), "setup 5 by y") != NULL, _i == 1);
 }
 
-// A newcomer with the same set tells a lone one nothing.
-TEST(v1_the_word_of_a_newcomer_is_no_answer)
+// x sends m's set, but as unused. That would not convince a lone node, so m must still respond.
+TEST(v1_vers_of_a_newcomer_does_not_cancel_the_response)
 {
-    struct params own = mine;
-    on_ring("a m b");
-    hear_set(4, 9);
+    struct params own = initial_set;
+    given_ring("a m b");
+    receive_set_from_y(4, 9);
     at(s, 5.7);
     hear_used(s, "x", &own, USE_NONE);
     at(s, 9);
@@ -256,81 +263,81 @@ TEST(v1_the_word_of_a_newcomer_is_no_answer)
               "5.750 > vers 5\n");
 }
 
-// --- Who answers an older set ------------------------------------------------------------------
+// --- Which node responds to an older set -------------------------------------------------------
 
 CASE("V1: who answers an older set");
 
 static const struct {
-    const char *ring, *answer;
+    const char *ring, *response;
 } staggers[] = {
     {"a m b", "5.750 > vers 5\n"},   // 1/2 gap
-    {"a b m", "6.125 > vers 5\n"},   // 3/4
-    {"a b c m", "6.312 > vers 5\n"}, // 7/8
-    {"a b", "6.125 > vers 5\n"},     // after the ring
+    {"a b m", "6.125 > vers 5\n"},   // 3/4 gap
+    {"a b c m", "6.312 > vers 5\n"}, // 7/8 gap
+    {"a b", "6.125 > vers 5\n"},     // an outsider responds after the nodes of the ring
 };
 
-TEST(v1_one_after_the_other_answers_an_older_set, .loops = COUNT(staggers))
+TEST(v1_response_to_an_older_set_is_staggered_by_ring_position, .loops = COUNT(staggers))
 {
-    on_ring(staggers[_i].ring);
-    hear_set(4, 9);
+    given_ring(staggers[_i].ring);
+    receive_set_from_y(4, 9);
     forget(s);
     at(s, 9);
-    expect(s, staggers[_i].answer);
+    expect(s, staggers[_i].response);
 }
 
-static const double leading[] = {5, 7}; // pending, tagged
+static const double own_turn_times[] = {5, 7}; // m is pending at 5 s, and holding at 7 s
 
-TEST(v1_the_holder_answers_at_once, .loops = COUNT(leading))
+TEST(v1_pending_or_holding_node_responds_at_once, .loops = COUNT(own_turn_times))
 {
     at(s, 1);
     link_up(s);
-    at(s, leading[_i]);
+    at(s, own_turn_times[_i]);
     forget(s);
-    hear_set(4, 9);
-    at(s, leading[_i] + 0.01);
+    receive_set_from_y(4, 9);
+    at(s, own_turn_times[_i] + 0.01);
     expect(s, _i == 0 ? "5.000   V1: y\n5.000 > vers 5\n" : "7.000   V1: y\n7.000 > vers 5\n");
 }
 
-TEST(v1_the_holder_answers_at_once_beside_the_next_turn)
+TEST(v1_holder_responds_at_once_even_after_the_next_beacon)
 {
-    on_ring("a b m");
+    given_ring("a b m");
     at(s, 19.1);
-    hear_ping(s, 0, "b m a"); // F1: willing
+    hear_ping(s, 0, "b m a"); // the regular next beacon, so m keeps its turn to the end (Y1)
     forget(s);
-    hear_set(4, 9);
+    receive_set_from_y(4, 9);
     expect(s, "19.100   V1: y\n"
               "19.100 > vers 5\n");
 }
 
-TEST(v1_whoever_hears_the_answer_is_silent)
+TEST(v1_response_of_another_node_cancels_the_own_response)
 {
-    on_ring("a m b");
-    hear_set(4, 9);
+    given_ring("a m b");
+    receive_set_from_y(4, 9);
     at(s, 5.7);
     hear_vers(s, "a", 5);
     at(s, 9);
     expect(s, "5.000   V1: y\n");
 }
 
-TEST(v1_a_higher_set_makes_the_answer_void)
+TEST(v1_adopting_a_higher_set_cancels_the_response)
 {
-    on_ring("a m b");
-    hear_set(4, 9);
+    given_ring("a m b");
+    receive_set_from_y(4, 9);
     at(s, 5.7);
-    hear_set(6, 9);
+    receive_set_from_y(6, 9);
     at(s, 9);
     expect(s, "5.000   V1: y\n"
               "5.700 setup 6 by y\n");
 }
 
-TEST(v1_older_sets_are_answered_at_most_once_in_two_gap)
+TEST(v1_node_responds_at_most_once_in_two_gaps)
 {
-    on_ring("a m b");
-    hear_set(4, 9);
+    given_ring("a m b");
+    receive_set_from_y(4, 9);
     at(s, 5.5);
-    hear_set(4, 9); // the same answer
+    receive_set_from_y(4, 9); // the pending response covers this set too
     at(s, 6);
-    hear_set(3, 9);
+    receive_set_from_y(3, 9);
     at(s, 8.749);
     expect(s, "5.000   V1: y\n"
               "5.500   V1: y\n"
@@ -340,53 +347,54 @@ TEST(v1_older_sets_are_answered_at_most_once_in_two_gap)
     expect(s, "8.750 > vers 5\n");
 }
 
-TEST(v1_a_listening_node_answers_nobody)
+TEST(v1_listening_node_does_not_respond)
 {
-    listening();
-    hear_set(4, 9);
+    given_listening();
+    receive_set_from_y(4, 9);
     at(s, 4.7);
     expect(s, "1.000   V1: y\n"
-              "2.500 > vers asks\n"); // J1
+              "2.500 > vers asks\n"); // the query for Python nodes (X1)
 }
 
-TEST(v1_a_disabled_node_answers_nobody)
+TEST(v1_disabled_node_does_not_respond)
 {
-    on_ring("a m b");
+    given_ring("a m b");
     enable(s, false);
     forget(s);
-    hear_set(4, 9);
+    receive_set_from_y(4, 9);
     at(s, 9);
     expect(s, "5.000   V1: y\n");
 }
 
-// --- What follows from a new set ---------------------------------------------------------------
+// --- How a new set takes effect ----------------------------------------------------------------
 
 CASE("V1: what follows from a new set");
 
-TEST(v1_the_deadline_moves_at_once)
+TEST(v1_new_cycle_reschedules_the_next_beacon)
 {
-    on_ring("a b m"); // to speak at 10.5
-    hear_set(6, 8);
+    given_ring("a b m"); // m's beacon is due at 10.5 s
+    receive_set_from_y(6, 8);
     at(s, 8.5);
     expect(s, "5.000 setup 6 by y\n"
               "8.500 > ping m a b\n");
 }
 
-TEST(v1_a_turn_that_is_overdue_by_the_new_set_begins_at_once)
+TEST(v1_beacon_that_is_overdue_by_the_new_set_is_sent_at_once)
 {
-    on_ring("a b m");
+    given_ring("a b m");
     at(s, 9);
-    hear_set(6, 5);
+    receive_set_from_y(6, 5);
     expect(s, "9.000 setup 6 by y\n"
               "9.000 > ping m a b\n");
 }
 
-// m speaks at 10.5, and a new cycle would have it speak again before that turn stands.
-TEST(v1_a_turn_that_pends_is_not_overtaken_by_a_shorter_cycle)
+// m sends its beacon at 10.5 s, and is pending until 12 s. By the new cycle of 1 s, its next beacon
+// would be due before that.
+TEST(v1_shorter_cycle_causes_no_beacon_while_the_node_is_pending)
 {
     struct params shorter = set_of(6, 1);
     shorter.gap_ns = NS_PER_S / 10;
-    on_ring("a b m");
+    given_ring("a b m");
     at(s, 10.6);
     forget(s);
     hear_params(s, "y", &shorter);
@@ -396,24 +404,25 @@ TEST(v1_a_turn_that_pends_is_not_overtaken_by_a_shorter_cycle)
               "12.000 > ping m a\n");
 }
 
-TEST(v1_the_ring_is_cut_at_once)
+TEST(v1_smaller_ring_size_truncates_the_ring_at_once)
 {
     struct params smaller = set_of(6, 10);
     smaller.nodes = 2;
-    on_ring("a b m");
+    given_ring("a b m");
     hear_params(s, "y", &smaller);
     forget(s);
     hear_init(s, "x");
     at(s, 9);
-    expect(s, ""); // m is an outsider now
+    expect(s, ""); // m is no longer on the ring, so it does not respond to `init`
 }
 
-// F2: and the one that it may become again, when a's next turn crosses x's.
-TEST(v1_the_ring_before_is_cut_as_well)
+// b's beacon collides with x's and wins, so m undoes x's turn and restores the previous ring (F2).
+// That ring must have the new size too.
+TEST(v1_smaller_ring_size_also_truncates_the_ring_saved_for_a_collision)
 {
     struct params smaller = set_of(6, 10);
     smaller.nodes = 2;
-    on_ring("a b c d");
+    given_ring("a b c d");
     at(s, 10.4);
     hear_ping(s, 0, "x a b c");
     hear_params(s, "y", &smaller);
@@ -426,60 +435,60 @@ TEST(v1_the_ring_before_is_cut_as_well)
 static const struct {
     int cycle_s;
     const char *end;
-} tags[] = {
+} turn_ends[] = {
     {8, "18.417 untag end\n"},  // 10.5 + 8 - slack
-    {12, "20.415 untag end\n"}, // as it was reported
+    {12, "20.415 untag end\n"}, // a longer cycle does not extend the turn
 };
 
-TEST(v1_a_shorter_cycle_shortens_the_tag_that_runs, .loops = COUNT(tags))
+TEST(v1_shorter_cycle_shortens_the_running_turn, .loops = COUNT(turn_ends))
 {
-    on_ring("a b m");
+    given_ring("a b m");
     at(s, 13);
-    hear_set(6, tags[_i].cycle_s);
+    receive_set_from_y(6, turn_ends[_i].cycle_s);
     forget(s);
     at(s, 21);
-    expect(s, tags[_i].end);
+    expect(s, turn_ends[_i].end);
 }
 
-TEST(v1_a_tag_to_come_follows_the_new_cycle)
+TEST(v1_pending_turn_gets_the_length_of_the_new_cycle)
 {
     at(s, 1);
     link_up(s);
     at(s, 5);
-    hear_set(6, 8);
+    receive_set_from_y(6, 8);
     forget(s);
     at(s, 7);
     expect(s, "6.250 tag slot=1 until=12.667\n"
               "6.250 slot m: m\n");
 }
 
-// --- A set of the host's -----------------------------------------------------------------------
+// --- A set from this node's program ------------------------------------------------------------
 
 CASE("V1: a set of the host's");
 
-TEST(v1_a_set_of_my_own_is_sent)
+TEST(v1_set_from_the_program_is_adopted_and_sent)
 {
     struct params own = set_of(6, 9);
-    on_ring("a m b");
+    given_ring("a m b");
     set_params(s, &own);
     expect(s, "5.000 setup 6 by m\n"
               "5.000 > vers 6\n");
 }
 
-TEST(v1_a_locked_node_takes_its_own_set)
+TEST(v1_locked_node_adopts_a_set_from_its_program)
 {
     struct params own = set_of(6, 9);
     script_config(s)->locked = true;
-    on_ring("a m b");
+    given_ring("a m b");
     set_params(s, &own);
     expect(s, "5.000 setup 6 by m\n"
               "5.000 > vers 6\n");
 }
 
-TEST(v1_a_disabled_node_keeps_its_own_set_to_itself)
+TEST(v1_disabled_node_does_not_send_a_set_from_its_program)
 {
     struct params own = set_of(6, 9);
-    on_ring("a m b");
+    given_ring("a m b");
     enable(s, false);
     forget(s);
     set_params(s, &own);
@@ -487,10 +496,10 @@ TEST(v1_a_disabled_node_keeps_its_own_set_to_itself)
     expect(s, "5.000 setup 6 by m\n");
 }
 
-TEST(v1_without_a_link_a_set_is_said_when_it_is_up)
+TEST(v1_set_assigned_while_disconnected_is_sent_after_reconnecting)
 {
     struct params own = set_of(6, 9);
-    on_ring("a m b");
+    given_ring("a m b");
     link_down(s);
     set_params(s, &own);
     expect(s, "5.000 setup 6 by m\n");

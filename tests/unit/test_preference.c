@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Tests which member is index 1 (S3): the index stays with its member, or goes to the member that
-// wishes it most.
+// Tests which member gets index 1, the first position in the member list (rule S3 in
+// doc/protocol/beacons.md). The first list gives it to the member with the highest `prefer`. That
+// member keeps it unless one with `preempt` and a higher `prefer` takes it. A member with `never`
+// cannot have it.
+//
+// Each test drives one engine, the node m, through script.h, which also explains the transcripts.
+// Times are in seconds. A list is sent as a `view`, whose `wishes` has one number for each member:
+// its `prefer`, plus 128 for `preempt`, or 255 for `never`.
 
 #include "harness/test.h"
 #include "script.h"
@@ -32,8 +38,9 @@ static struct preference preempts(int prefer)
 
 static const struct preference never = {.never = true};
 
-// Nobody spoke, but these have said `vers`: tagged from 6.25 on, and it is 7.
-static void tagged_beside(const char *names, const struct preference *preferences)
+// The nodes with these one-letter names have sent their preferences, but no beacon. m has held the
+// turn since 6.25 s, and the time is 7 s.
+static void given_own_turn_with(const char *names, const struct preference *preferences)
 {
     at(s, 1);
     link_up(s);
@@ -43,8 +50,9 @@ static void tagged_beside(const char *names, const struct preference *preference
     at(s, 7);
 }
 
-// The same, with the view that this makes of a view with z, m, a, b that a was heard to publish.
-static void tagged_under_z(const struct preference preferences[3])
+// m has received a's list 4, "z m a b", and then the preferences of z, a and b. The time is 6 s,
+// just before m's turn begins.
+static void given_list_with_z_first(const struct preference preferences[3])
 {
     at(s, 1);
     link_up(s);
@@ -55,16 +63,16 @@ static void tagged_under_z(const struct preference preferences[3])
     at(s, 6);
 }
 
-// --- Who is first --------------------------------------------------------------------------------
+// --- Which member is first -----------------------------------------------------------------------
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("S3: wishes");
 
 static const struct {
-    int mine;
+    int of_m;
     struct preference of_a, of_b;
     const char *view;
-} fresh[] = {
+} first_lists[] = {
     {0, {0}, {0}, "> view 1 by m: a b m"},
     {0, {0}, {.prefer = 1}, "> view 1 by m: b a m wishes 1 0 0"},
     {7, {.prefer = 7}, {.prefer = 6}, "> view 1 by m: a b m wishes 7 6 7"},
@@ -75,17 +83,19 @@ static const struct {
     {0, {0}, {.prefer = 3, .preempt = true}, "> view 1 by m: b a m wishes 131 0 0"},
 };
 
-TEST(s3_without_a_view_who_prefers_it_most_is_first, .loops = sizeof fresh / sizeof *fresh)
+TEST(s3_first_list_begins_with_the_member_with_the_highest_preference,
+     .loops = sizeof first_lists / sizeof *first_lists)
 {
-    script_config(s)->preference = prefers(fresh[_i].mine);
-    tagged_beside("ab", (const struct preference[]){fresh[_i].of_a, fresh[_i].of_b});
-    expect_line(s, fresh[_i].view);
+    script_config(s)->preference = prefers(first_lists[_i].of_m);
+    given_own_turn_with("ab",
+                        (const struct preference[]){first_lists[_i].of_a, first_lists[_i].of_b});
+    expect_line(s, first_lists[_i].view);
 }
 
 static const struct {
     struct preference of_z, of_a, of_b;
     const char *view;
-} led[] = {
+} later_lists[] = {
     {{0}, {0}, {.prefer = 100}, "> view 4 by a: z m a b wishes 0 0 0 100"},
     {{0}, {0}, {.prefer = 1, .preempt = true}, "> view 5 by m: b z m a wishes 129 0 0 0"},
     {{0},
@@ -101,41 +111,43 @@ static const struct {
      "> view 5 by m: a z m b wishes 4 255 0 131"},
 };
 
-TEST(s3_who_is_first_stays_so_but_for_one_that_preempts, .loops = sizeof led / sizeof *led)
+TEST(s3_first_member_stays_first_unless_preempted_or_set_to_never,
+     .loops = sizeof later_lists / sizeof *later_lists)
 {
-    tagged_under_z((const struct preference[]){led[_i].of_z, led[_i].of_a, led[_i].of_b});
+    given_list_with_z_first((const struct preference[]){later_lists[_i].of_z, later_lists[_i].of_a,
+                                                        later_lists[_i].of_b});
     forget(s);
     at(s, 7);
-    expect_line(s, led[_i].view);
+    expect_line(s, later_lists[_i].view);
 }
 
-TEST(s3_when_the_first_has_left_it_goes_to_the_one_who_prefers_it_most)
+TEST(s3_highest_preference_succeeds_a_first_member_that_has_left)
 {
-    tagged_under_z((const struct preference[]){{0}, {0}, {.prefer = 1}});
+    given_list_with_z_first((const struct preference[]){{0}, {0}, {.prefer = 1}});
     hear_left(s, "z", 5);
     at(s, 7);
     expect_line(s, "> view 5 by m: b m a wishes 1 0 0");
 }
 
-TEST(s3_who_comes_is_not_first_however_much_it_prefers_it)
+TEST(s3_newcomer_without_preempt_does_not_become_first)
 {
-    tagged_beside("a", (const struct preference[]){{0}});
+    given_own_turn_with("a", (const struct preference[]){{0}});
     hear_wish(s, "Z", prefers(100));
     at(s, 9);
     expect_line(s, "> view 2 by m: a m Z wishes 0 0 100");
 }
 
-TEST(s3_who_preempts_takes_it_when_it_comes)
+TEST(s3_newcomer_with_preempt_becomes_first)
 {
-    tagged_beside("a", (const struct preference[]){{0}});
+    given_own_turn_with("a", (const struct preference[]){{0}});
     hear_wish(s, "Z", preempts(1));
     at(s, 9);
     expect_line(s, "> view 2 by m: Z a m wishes 129 0 0");
 }
 
-TEST(s3_a_wish_that_changes_is_heeded_at_once)
+TEST(s3_turn_holder_applies_a_changed_preference_at_once)
 {
-    tagged_beside("ab", (const struct preference[]){{0}, {0}});
+    given_own_turn_with("ab", (const struct preference[]){{0}, {0}});
     at(s, 9);
     forget(s);
     hear_wish(s, "b", preempts(100));
@@ -143,7 +155,7 @@ TEST(s3_a_wish_that_changes_is_heeded_at_once)
               "9.000 roster 2 by m: b a m\n");
 }
 
-TEST(s3_whose_turn_it_is_not_leaves_that_to_others)
+TEST(s3_node_applies_a_changed_preference_only_in_its_own_turn)
 {
     join(s, "ab", hear_ping, 0, "a b");
     hear_view(s, 7, "a", true, "a m b");
@@ -151,16 +163,16 @@ TEST(s3_whose_turn_it_is_not_leaves_that_to_others)
     hear_wish(s, "b", preempts(100));
     at(s, 9);
     ck_assert(strstr(transcript(s), "settling") == NULL);
-    at(s, 12); // it is
+    at(s, 12); // m's turn begins
     expect_line(s, "> view 8 by m: b a m wishes 228 0 0");
 }
 
-// --- Nobody --------------------------------------------------------------------------------------
+// --- When no list can be published ---------------------------------------------------------------
 
-TEST(s3_where_nobody_may_there_is_no_view_and_that_is_noted_once)
+TEST(s3_group_with_only_never_members_has_no_list_and_logs_that_once)
 {
     script_config(s)->preference = never;
-    tagged_beside("a", &never);
+    given_own_turn_with("a", &never);
     expect_line(s, "S3");
     hear_wish(s, "b", never);
     at(s, 40);
@@ -169,28 +181,28 @@ TEST(s3_where_nobody_may_there_is_no_view_and_that_is_noted_once)
     ck_assert(strstr(text, "settled") == NULL);
 }
 
-TEST(s3_until_somebody_may)
+TEST(s3_list_is_published_once_a_member_without_never_joins)
 {
     script_config(s)->preference = never;
-    tagged_beside("a", &never);
+    given_own_turn_with("a", &never);
     at(s, 9);
     hear_wish(s, "b", prefers(0));
     expect_line(s, "> view 1 by m: b a m wishes 0 255 255");
 }
 
-TEST(s3_a_view_that_does_not_fit_for_its_wishes_is_not_published)
+TEST(s3_list_that_its_preferences_make_too_large_is_not_published)
 {
     script_config(s)->packet_max = 113;
-    tagged_beside("a", (const struct preference[]){{0}});
+    given_own_turn_with("a", (const struct preference[]){{0}});
     expect_line(s, "> view 1 by m: a m");
     at(s, 9);
     hear_wish(s, "a", prefers(30));
     expect(s, "9.000   S1\n");
 }
 
-// --- Who knows what ------------------------------------------------------------------------------
+// --- How nodes learn the preferences -------------------------------------------------------------
 
-TEST(s3_every_vers_tells_ones_own)
+TEST(s3_each_vers_carries_the_preference_of_its_sender)
 {
     script_config(s)->preference = preempts(30);
     at(s, 1);
@@ -200,7 +212,7 @@ TEST(s3_every_vers_tells_ones_own)
     expect_line(s, "> vers left prefer 30 preempt");
 }
 
-TEST(s3_who_is_never_first_prefers_nothing)
+TEST(s3_never_overrides_prefer_and_preempt)
 {
     script_config(s)->preference =
         (struct preference){.prefer = 30, .never = true, .preempt = true};
@@ -209,7 +221,7 @@ TEST(s3_who_is_never_first_prefers_nothing)
     expect_line(s, "> vers never");
 }
 
-TEST(s3_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard)
+TEST(s3_newcomer_learns_preferences_from_the_list)
 {
     at(s, 1);
     link_up(s);
@@ -219,7 +231,7 @@ TEST(s3_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard)
     expect_line(s, "> view 5 by m: y z m wishes 158 255 0");
 }
 
-TEST(s3_what_was_heard_last_stands)
+TEST(s3_preference_received_last_applies)
 {
     at(s, 1);
     link_up(s);
@@ -233,8 +245,8 @@ TEST(s3_what_was_heard_last_stands)
     expect_line(s, "> view 4 by z: z m y wishes 0 0 1");
 }
 
-// More than what is told has no meaning, and does no harm.
-TEST(s3_a_number_that_stands_for_nothing_is_the_nearest_that_does)
+// 127 and 254 would mean a `prefer` above 100, without and with `preempt`.
+TEST(s3_preference_above_100_in_a_list_is_clamped)
 {
     at(s, 1);
     link_up(s);
@@ -244,7 +256,7 @@ TEST(s3_a_number_that_stands_for_nothing_is_the_nearest_that_does)
     expect_line(s, "> view 4 by z: z m y wishes 100 0 228");
 }
 
-TEST(s3_whose_wish_stands_wrongly_in_a_view_says_vers)
+TEST(s3_node_sends_vers_if_a_list_has_its_preference_wrong)
 {
     script_config(s)->preference = prefers(5);
     join(s, "ab", hear_ping, 0, "a b");
@@ -259,8 +271,9 @@ TEST(s3_whose_wish_stands_wrongly_in_a_view_says_vers)
     expect_line(s, "> vers prefer 5");
 }
 
-// m is not on the ring, so it sends no hist, and no `vers` before one.
-TEST(s3_a_newcomer_is_told_of_a_preference, .loops = 2)
+// m is not on the ring, so it does not respond to `init` with a `hist`, which a `vers` would
+// precede. Only its preference, in run 1, gives it a reason to send a `vers`.
+TEST(s3_node_with_a_preference_introduces_itself_to_a_newcomer, .loops = 2)
 {
     script_config(s)->preference = prefers(_i);
     join(s, "ab", hear_ping, 0, "a b");
