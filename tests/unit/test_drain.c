@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The drain step (S4): a new view is usable when those who had a share of the one before have said
-// that they have stopped, or have had their time.
+// Tests draining (rule S4 in doc/protocol/beacons.md). Members divide work by their index, which is
+// their position in a settled member list (a `view`). After a change, the new list settles only
+// when the members have confirmed with `drained` that their old work has stopped, or when the drain
+// time has passed. A confirmation for list 8 carries the number 7.
+//
+// Each test drives one engine, the node m, through script.h, which also explains the transcripts.
+// Times are in seconds, and the drain time is 30 s. In "> view 8 by m: a m c waits 0 1 1 1", the
+// first flag shows whether an unlisted node is awaited, and one flag follows for each member.
 
 #include "harness/test.h"
 #include "script.h"
@@ -23,15 +29,15 @@ static void tear_down(void)
     script_free(s);
 }
 
-static bool happened(const char *what)
+// Returns whether the transcript contains the text, and begins a new transcript.
+static bool transcript_contains(const char *what)
 {
     return strstr(transcript(s), what) != NULL;
 }
 
-// Nobody spoke: tagged from 6.25 on, and again from 20.3, 34.35, ... It is 21. a is there, and a
-// view of both is settled in which m has place 2: so there is something to stop. (An index may be
-// taken since 16.25.)
-static void holding(void)
+// Only m takes turns; they begin at 6.25 s, 20.3 s, 34.35 s, and so on. At 17 s, m takes index 2
+// from the settled list 7, "a m", so it has work to stop. The time is 21 s.
+static void given_holder_with_an_index(void)
 {
     at(s, 1);
     link_up(s);
@@ -44,40 +50,40 @@ static void holding(void)
     forget(s);
 }
 
-// The same, and c has come at 22: the view of the three is 8, and has changed then.
-static void waiting(void)
+// As above, and c has just joined at 22 s, so m has published list 8, "a m c".
+static void given_list_8_is_draining(void)
 {
-    holding();
+    given_holder_with_an_index();
     at(s, 22);
     hear_vers(s, "c", 5);
     here(s, "c", 5);
     forget(s);
 }
 
-static const double waiting_since = 22, settle = 16.92, drain = 30;
+static const double changed_at = 22, settle = 16.92, drain = 30;
 
-// --- What is waited for --------------------------------------------------------------------------
+// --- When a new list settles ---------------------------------------------------------------------
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("S4: drain");
 
-TEST(s4_a_new_view_tells_who_is_waited_for)
+TEST(s4_new_list_marks_the_awaited_members)
 {
-    holding();
+    given_holder_with_an_index();
     at(s, 22);
     hear_vers(s, "c", 5);
     expect_line(s, "> view 8 by m: a m c waits 0 1 1 1");
 }
 
-TEST(s4_without_it_nobody_is)
+TEST(s4_list_awaits_no_member_without_a_drain_time)
 {
     script_config(s)->drain_ns = 0;
-    waiting();
-    at(s, waiting_since + settle + 0.1);
+    given_list_8_is_draining();
+    at(s, changed_at + settle + 0.1);
     expect_line(s, "> view 8 by m settled: a m c");
 }
 
-TEST(s4_the_first_view_of_all_waits_for_nobody)
+TEST(s4_first_list_awaits_no_member)
 {
     at(s, 1);
     link_up(s);
@@ -87,111 +93,110 @@ TEST(s4_the_first_view_of_all_waits_for_nobody)
                   "%s", text);
 }
 
-static void a_says_so(void)
+static void a_confirms(void)
 {
     hear_drained(s, "a", 7);
 }
 
-static void c_says_so(void)
+static void c_confirms(void)
 {
     hear_drained(s, "c", 7);
 }
 
-static void m_says_so(void)
+static void m_confirms(void)
 {
     drained(s);
 }
 
-static void (*const words[])(void) = {a_says_so, c_says_so, m_says_so};
+static void (*const confirmations[])(void) = {a_confirms, c_confirms, m_confirms};
 
-TEST(s4_when_all_have_said_so_it_settles_as_soon_as_without)
+TEST(s4_list_settles_after_the_settle_time_if_all_have_confirmed)
 {
-    waiting();
-    for (size_t i = 0; i < COUNT(words); i++) {
-        words[i]();
+    given_list_8_is_draining();
+    for (size_t i = 0; i < COUNT(confirmations); i++) {
+        confirmations[i]();
     }
-    at(s, waiting_since + settle - 0.1);
-    ck_assert(!happened("> view 8 by m settled"));
-    at(s, waiting_since + settle + 0.1);
+    at(s, changed_at + settle - 0.1);
+    ck_assert(!transcript_contains("> view 8 by m settled"));
+    at(s, changed_at + settle + 0.1);
     expect_line(s, "> view 8 by m settled: a m c");
 }
 
-TEST(s4_a_silent_one_costs_all_of_it_and_no_more, .loops = COUNT(words))
+TEST(s4_missing_confirmation_delays_the_list_by_the_drain_time, .loops = COUNT(confirmations))
 {
-    waiting();
-    for (size_t i = 0; i < COUNT(words); i++) {
+    given_list_8_is_draining();
+    for (size_t i = 0; i < COUNT(confirmations); i++) {
         if ((int)i != _i) {
-            words[i]();
+            confirmations[i]();
         }
     }
-    at(s, waiting_since + settle + drain - 0.1);
-    ck_assert(!happened("settled"));
-    at(s, waiting_since + settle + drain + 0.1);
+    at(s, changed_at + settle + drain - 0.1);
+    ck_assert(!transcript_contains("settled"));
+    at(s, changed_at + settle + drain + 0.1);
     expect_line(s, "> view 8 by m settled: a m c");
 }
 
-TEST(s4_the_last_word_settles_it)
+TEST(s4_last_confirmation_settles_an_overdue_list_at_once)
 {
-    waiting();
+    given_list_8_is_draining();
     drained(s);
-    a_says_so();
+    a_confirms();
     at(s, 40);
-    ck_assert(!happened("settled"));
-    c_says_so();
+    ck_assert(!transcript_contains("settled"));
+    c_confirms();
     expect_line(s, "> view 8 by m settled: a m c");
 }
 
-TEST(s4_a_word_about_an_earlier_view_is_none)
+TEST(s4_confirmation_of_an_earlier_list_does_not_count)
 {
-    waiting();
+    given_list_8_is_draining();
     drained(s);
-    a_says_so();
+    a_confirms();
     hear_drained(s, "c", 6);
-    at(s, waiting_since + settle + 0.1);
-    ck_assert(!happened("settled"));
+    at(s, changed_at + settle + 0.1);
+    ck_assert(!transcript_contains("settled"));
 }
 
-TEST(s4_nor_is_that_of_a_stranger)
+TEST(s4_confirmation_under_another_name_does_not_count)
 {
-    waiting();
+    given_list_8_is_draining();
     drained(s);
-    a_says_so();
+    a_confirms();
     hear_drained(s, "x", 7);
     hear_drained(s, "m", 7);
-    at(s, waiting_since + settle + 0.1);
-    ck_assert(!happened("settled"));
+    at(s, changed_at + settle + 0.1);
+    ck_assert(!transcript_contains("settled"));
 }
 
-// --- Those who are not there any longer ----------------------------------------------------------
+// --- Members that have left ----------------------------------------------------------------------
 
-TEST(s4_who_has_died_costs_all_of_it)
+TEST(s4_lost_member_delays_the_list_by_the_drain_time)
 {
-    holding();
+    given_holder_with_an_index();
     at(s, 22);
     gone(s, "a");
     drained(s);
     expect_line(s, "> view 8 by m: m waits 1 1");
-    at(s, waiting_since + settle + drain - 0.1);
-    ck_assert(!happened("settled"));
-    at(s, waiting_since + settle + drain + 0.1);
+    at(s, changed_at + settle + drain - 0.1);
+    ck_assert(!transcript_contains("settled"));
+    at(s, changed_at + settle + drain + 0.1);
     expect_line(s, "> view 8 by m settled: m");
 }
 
-TEST(s4_who_says_good_bye_has_stopped)
+TEST(s4_left_counts_as_a_confirmation)
 {
-    holding();
+    given_holder_with_an_index();
     at(s, 22);
     hear_left(s, "a", 5);
     drained(s);
-    at(s, waiting_since + settle + 0.1);
+    at(s, changed_at + settle + 0.1);
     expect_line(s, "> view 8 by m settled: m");
 }
 
-// Node a is back before anybody has told of another view. A node that comes back so has its share
-// of the present view again.
-TEST(s4_a_good_bye_is_no_word_for_what_comes_after_it)
+// a returns before a list without it has been published, and so may take its old index again.
+TEST(s4_member_that_returns_after_left_must_confirm_again)
 {
-    holding();
+    given_holder_with_an_index();
     at(s, 21.1);
     hear_left(s, "a", 5);
     at(s, 21.2);
@@ -199,14 +204,14 @@ TEST(s4_a_good_bye_is_no_word_for_what_comes_after_it)
     at(s, 60);
     forget(s);
     hear_vers(s, "c", 5);
-    at(s, 63); // a has not been heard for too long
+    at(s, 63); // a has expired by now, and is awaited as an unlisted node
     expect_line(s, "> view 9 by m: m c waits 1 1 1");
 }
 
-TEST(s4_so_has_one_that_had_said_so_and_then_died)
+TEST(s4_member_that_confirmed_before_it_was_lost_is_not_awaited)
 {
-    waiting();
-    a_says_so();
+    given_list_8_is_draining();
+    a_confirms();
     at(s, 24);
     gone(s, "a");
     drained(s);
@@ -215,9 +220,9 @@ TEST(s4_so_has_one_that_had_said_so_and_then_died)
     expect_line(s, "> view 9 by m settled: m c");
 }
 
-TEST(s4_one_that_came_and_died_before_the_view_was_settled_had_no_share)
+TEST(s4_lost_member_that_was_in_no_settled_list_is_not_awaited)
 {
-    waiting();
+    given_list_8_is_draining();
     at(s, 24);
     gone(s, "c");
     drained(s);
@@ -226,33 +231,34 @@ TEST(s4_one_that_came_and_died_before_the_view_was_settled_had_no_share)
     expect_line(s, "> view 9 by m settled: a m");
 }
 
-static void hear_waits(int64_t view, const char *members, const uint32_t *waits)
+// Receives an unsettled list from a, with these flags for the awaited nodes.
+static void receive_list_with_waits(int64_t view, const char *members, const uint32_t *waits)
 {
     hear_view_of(s, view, "a", false, members, &(struct members){.waits = waits});
 }
 
-TEST(s4_a_newcomer_learns_from_the_view_that_somebody_is_missing)
+TEST(s4_newcomer_learns_from_the_list_that_an_unlisted_node_is_awaited)
 {
     at(s, 1);
     link_up(s);
     hear_vers(s, "a", 5);
     here(s, "a", 5);
-    hear_waits(7, "a m", (const uint32_t[]){1, 0, 0});
+    receive_list_with_waits(7, "a m", (const uint32_t[]){1, 0, 0});
     at(s, 7);
     expect_line(s, "> view 7 by a: a m waits 1 1 0");
     hear_drained(s, "a", 6);
     at(s, 1 + settle + 0.1);
-    ck_assert(!happened("settled"));
+    ck_assert(!transcript_contains("settled"));
     at(s, 1 + settle + drain + 0.1);
     expect_line(s, "> view 7 by a settled: a m");
 }
 
-TEST(s4_a_member_that_is_away_is_not_asked_but_for_its_share)
+TEST(s4_absent_member_that_has_confirmed_is_not_awaited_again)
 {
-    waiting();
+    given_list_8_is_draining();
     drained(s);
-    a_says_so();
-    c_says_so();
+    a_confirms();
+    c_confirms();
     hear_left_for(s, "a", 300);
     at(s, 23);
     hear_vers(s, "d", 5);
@@ -262,10 +268,11 @@ TEST(s4_a_member_that_is_away_is_not_asked_but_for_its_share)
     expect_line(s, "> view 9 by m settled: a m c d away 281 0 0 0");
 }
 
-// --- To say so -----------------------------------------------------------------------------------
+// --- Sending the confirmation --------------------------------------------------------------------
 
-// a spoke at 17, b before it, and both are ours. Since 18 this node has place 2 of 3, and it is 19.
-static void settled(void)
+// a and b run actord, and a sent the last beacon at 17 s. At 18 s, m took index 2 from the settled
+// list 7, "a m b". The time is 19 s.
+static void given_index_2_of_3(void)
 {
     join(s, "ab", hear_ping, 0, "a b");
     at(s, 10);
@@ -278,9 +285,9 @@ static void settled(void)
     forget(s);
 }
 
-TEST(s4_the_program_says_so_after_it_has_settled)
+TEST(s4_node_confirms_once_when_its_program_has_stopped)
 {
-    settled();
+    given_index_2_of_3();
     hear_vers(s, "c", 5);
     hear_view(s, 8, "a", false, "a m b c");
     forget(s);
@@ -290,57 +297,57 @@ TEST(s4_the_program_says_so_after_it_has_settled)
     expect(s, "");
 }
 
-TEST(s4_with_an_index_it_has_something_to_do)
+TEST(s4_program_cannot_confirm_while_it_still_has_its_index)
 {
-    settled();
+    given_index_2_of_3();
     drained(s);
     expect(s, "");
-    hear_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
+    receive_list_with_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
     at(s, 23);
-    ck_assert(!happened("> drained"));
+    ck_assert(!transcript_contains("> drained"));
 }
 
-TEST(s4_whoever_never_had_one_says_so_when_it_is_asked)
+TEST(s4_node_that_never_had_an_index_confirms_when_it_is_awaited)
 {
     join(s, "ab", hear_ping, 0, "a b");
     drained(s);
     at(s, 4);
-    hear_waits(8, "a m b", (const uint32_t[]){0, 0, 0, 0});
+    receive_list_with_waits(8, "a m b", (const uint32_t[]){0, 0, 0, 0});
     at(s, 7);
-    ck_assert(!happened("> drained"));
-    hear_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
+    ck_assert(!transcript_contains("> drained"));
+    receive_list_with_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
     at(s, 8.6);
     expect_line(s, "> drained 7");
 }
 
-TEST(s4_and_who_waits_for_nobody_itself_says_so_too)
+TEST(s4_node_without_a_drain_time_confirms_when_it_is_awaited)
 {
     script_config(s)->drain_ns = 0;
-    settled();
-    hear_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
+    given_index_2_of_3();
+    receive_list_with_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
     at(s, 20.6);
     expect_line(s, "> drained 7");
 }
 
-TEST(s4_when_it_is_asked_again_it_says_so_again_once_in_two_gap)
+TEST(s4_node_that_is_still_awaited_confirms_again_after_two_gaps)
 {
-    settled();
-    hear_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
+    given_index_2_of_3();
+    receive_list_with_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
     drained(s);
     expect_line(s, "> drained 7");
     at(s, 19.5);
-    hear_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
+    receive_list_with_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
     at(s, 21.9);
-    ck_assert(!happened("> drained"));
+    ck_assert(!transcript_contains("> drained"));
     at(s, 22.1);
     expect_line(s, "> drained 7");
     at(s, 23);
-    ck_assert(!happened("> drained"));
+    ck_assert(!transcript_contains("> drained"));
 }
 
-TEST(s4_asked_or_not_without_a_link_nothing_is_said)
+TEST(s4_disconnected_node_sends_no_confirmation)
 {
-    settled();
+    given_index_2_of_3();
     link_down(s);
     forget(s);
     drained(s);
@@ -348,63 +355,65 @@ TEST(s4_asked_or_not_without_a_link_nothing_is_said)
     expect(s, "");
 }
 
-TEST(s4_who_is_disabled_answers_as_well)
+TEST(s4_disabled_node_confirms_too)
 {
-    settled();
+    given_index_2_of_3();
     enable(s, false);
-    hear_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
+    receive_list_with_waits(8, "a m b", (const uint32_t[]){0, 0, 1, 0});
     drained(s);
     expect_line(s, "> drained 7");
 }
 
-// --- The same view again -------------------------------------------------------------------------
+// --- A list that settles for a second time -------------------------------------------------------
 
-static void doubt(void)
+// Ends the indexes, but leaves the list accurate.
+static void a_is_lost_and_returns(void)
 {
     gone(s, "a");
     here(s, "a", 5);
 }
 
-TEST(s4_a_view_that_settles_again_waits_for_nobody)
+TEST(s4_list_that_settles_again_awaits_no_member)
 {
-    holding();
-    doubt();
+    given_holder_with_an_index();
+    a_is_lost_and_returns();
     at(s, 21 + settle + 0.1);
     expect_line(s, "> view 7 by a settled: a m");
 }
 
-TEST(s4_that_it_was_settled_is_told)
+TEST(s4_list_that_was_settled_before_is_marked_as_shared)
 {
-    holding();
-    doubt();
+    given_holder_with_an_index();
+    a_is_lost_and_returns();
     at(s, 23);
     expect_line(s, "> view 7 by a: a m shared");
 }
 
-// Some have had shares in that one.
-TEST(s4_unless_a_lower_one_is_heard)
+// Some members may be working by their indexes in the lower list.
+TEST(s4_lower_list_makes_a_settled_list_await_its_members_again)
 {
-    holding();
+    given_holder_with_an_index();
     hear_view(s, 5, "a", true, "a");
     at(s, 23);
     expect_line(s, "> view 7 by a: a m waits 0 1 1");
     at(s, 21 + settle + drain - 0.1);
-    ck_assert(!happened("settled"));
+    ck_assert(!transcript_contains("settled"));
     at(s, 21 + settle + drain + 0.1);
     expect_line(s, "> view 7 by a settled: a m");
 }
 
-// a, which knows of another view, says that one is settled.
-TEST(s4_who_works_by_another_view_takes_no_index_before_it_has_stopped_or_had_its_time, .loops = 2)
+// a settles list 8 while m is still working by its index in list 7. In run 0, m's drain time ends
+// at 49 s. In run 1, m's program stops the work before that.
+TEST(s4_working_node_takes_no_new_index_until_it_stops_or_times_out, .loops = 2)
 {
-    settled();
+    given_index_2_of_3();
     hear_view(s, 8, "a", false, "m a b");
     at(s, 40);
     hear_view(s, 8, "a", true, "m a b");
     if (_i == 0) {
         at(s, 48.9);
         hear_view(s, 8, "a", true, "m a b");
-        ck_assert(!happened("settled 1"));
+        ck_assert(!transcript_contains("settled 1"));
         at(s, 49);
     } else {
         drained(s);
@@ -413,9 +422,9 @@ TEST(s4_who_works_by_another_view_takes_no_index_before_it_has_stopped_or_had_it
     expect_line(s, "settled 1/3 8 by a: m a b");
 }
 
-// The newcomer m hears of view 7 after that was settled. x, a member of that view, has died. m
-// leads now, and makes the next view.
-TEST(s4_so_a_newcomer_waits_for_those_in_it)
+// The newcomer m receives list 7, which is marked as having been settled before. Its member x is
+// then lost. m takes the turn, and its next list must await x.
+TEST(s4_newcomer_awaits_a_lost_member_of_a_shared_list)
 {
     at(s, 1);
     link_up(s);
