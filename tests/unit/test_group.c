@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: MIT
-// Tests the public calls by which a program speaks to its seat in a group. A program tells its
-// wishes, asks for its index, says that it has stopped or will be away, and hands its turn over;
-// also from inside a callback. The transport is a fake one, which writes down what is sent.
+// Tests the public calls with which a program takes part in a group, also from inside a callback. A
+// program sets its preferences, reads its index (its position in the member list), confirms that
+// its old work has stopped, announces an absence, and hands its turn over. Labels such as S2 are
+// rules in doc/protocol/beacons.md.
+//
+// The fixture is the node a, with the default cycle of 10 s and gap of 1.5 s, on a fake transport
+// and a clock that only the tests advance. The tests play the node b. Two logs collect the results
+// as text: `sent` has a line for each packet, and `events` a line for each event. The group g has
+// two channels, "g" and "g/@"; member lists (`view`) travel on the second.
 #include "asyncactor/actor.h"
 #include "core/wire/codec.h"
 #include "fake.h"
@@ -20,11 +26,11 @@
 #define MS INT64_C(1000000)
 #define S (1000 * MS)
 
-// --- A transport that writes down what it is given -----------------------------------------------
+// --- A transport that logs what is sent ----------------------------------------------------------
 
-static char sent[4096]; // "g vers prefer 70", each in a line of its own
+static char sent[4096]; // one line for each packet, such as "g vers prefer 70"
 
-__attribute__((format(printf, 2, 3))) static void add(char *text, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void append(char *text, const char *format, ...)
 {
     size_t used = strlen(text);
     va_list args;
@@ -33,34 +39,34 @@ __attribute__((format(printf, 2, 3))) static void add(char *text, const char *fo
     va_end(args);
 }
 
-static void add_vers(const struct message *m)
+static void log_vers(const struct message *m)
 {
-    add(sent, " vers");
+    append(sent, " vers");
     if (m->preference.prefer > 0) {
-        add(sent, " prefer %d", m->preference.prefer);
+        append(sent, " prefer %d", m->preference.prefer);
     }
     if (m->away_s > 0) {
-        add(sent, " away %u", m->away_s);
+        append(sent, " away %u", m->away_s);
     }
     if (m->successor.len > 0) {
-        add(sent, " heir %.*s", (int)m->successor.len, m->successor.text);
+        append(sent, " heir %.*s", (int)m->successor.len, m->successor.text);
     }
-    add(sent, "%s%s%s\n", m->preference.never ? " never" : "",
-        m->preference.preempt ? " preempt" : "", m->left ? " left" : "");
+    append(sent, "%s%s%s\n", m->preference.never ? " never" : "",
+           m->preference.preempt ? " preempt" : "", m->left ? " left" : "");
 }
 
 static int64_t now_ns(void);
 
-static int64_t beacon_ns, renewal_ns; // when the last beacon, and claim or heartbeat, was sent
+static int64_t beacon_ns, renewal_ns; // when the last beacon and the last claim or heartbeat left
 
 static int noting_send(struct actor_transport *transport, const char *group, const void *bytes,
                        size_t len)
 {
     struct members_buffer room;
     struct message m;
-    bool is_beside = strchr(group, '/') != NULL;
+    bool is_second_channel = strchr(group, '/') != NULL;
     enum drop drop =
-        is_beside ? codec_decode_view(bytes, len, &room, &m) : codec_decode(bytes, len, &m);
+        is_second_channel ? codec_decode_view(bytes, len, &room, &m) : codec_decode(bytes, len, &m);
     (void)transport;
     ck_assert_int_eq(drop, DROP_NONE);
     if (m.type == MESSAGE_PING) {
@@ -68,23 +74,26 @@ static int noting_send(struct actor_transport *transport, const char *group, con
     } else if (m.type == MESSAGE_CLAIM || m.type == MESSAGE_BEAT) {
         renewal_ns = now_ns();
     }
-    add(sent, "%s", group);
+    append(sent, "%s", group);
     if (m.type == MESSAGE_VERS) {
-        add_vers(&m);
+        log_vers(&m);
     } else if (m.type == MESSAGE_DRAINED) {
-        add(sent, " drained %d\n", (int)m.view);
+        append(sent, " drained %d\n", (int)m.view);
     } else {
-        add(sent, " %s\n", m.type == MESSAGE_INIT ? "init" : m.type == MESSAGE_PING ? "ping" : "?");
+        append(sent, " %s\n",
+               m.type == MESSAGE_INIT   ? "init"
+               : m.type == MESSAGE_PING ? "ping"
+                                        : "?");
     }
     return 0;
 }
 
-static bool is_asked; // for a proof
+static bool is_ack_requested;
 
 static void noting_prove(struct actor_transport *transport)
 {
     (void)transport;
-    is_asked = true;
+    is_ack_requested = true;
 }
 
 static struct actor_transport_ops noting = {
@@ -97,18 +106,18 @@ static struct actor_transport_ops noting = {
     .close = fake_close,
 };
 
-// --- A clock that may be put ahead ---------------------------------------------------------------
+// --- A clock that the tests advance --------------------------------------------------------------
 
 static int64_t ahead_ns;
-static struct timespec stopped_at; // of CLOCK_BOOTTIME; 0: it goes
+static struct timespec stopped_at; // the frozen value of CLOCK_BOOTTIME; 0: the clock runs
 
-// In place of libc's, for the library as well.
+// Replaces libc's function, for the library too.
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
     long status = syscall(TIME_SYSCALL(clock_gettime), clock, now);
     if (clock == CLOCK_BOOTTIME && stopped_at.tv_sec != 0) {
         *now = stopped_at;
-        ahead_ns += S / 1000000; // else nothing would come after anything
+        ahead_ns += S / 1000000; // successive readings must differ
     }
     int64_t ns = now->tv_nsec + ahead_ns;
     now->tv_sec += (time_t)(ns / S);
@@ -123,8 +132,8 @@ static int64_t now_ns(void)
     return now.tv_sec * S + now.tv_nsec;
 }
 
-static int timer_fd;            // the library's
-static struct itimerspec timer; // when it is to wake
+static int timer_fd;            // the library's timer
+static struct itimerspec timer; // the expiry that the library set last
 
 int timerfd_settime(int fd, int flags, const struct itimerspec *at, struct itimerspec *before)
 {
@@ -133,40 +142,41 @@ int timerfd_settime(int fd, int flags, const struct itimerspec *at, struct itime
     return (int)syscall(TIME_SYSCALL(timerfd_settime), fd, flags, at, before);
 }
 
-// --- Tools ---------------------------------------------------------------------------------------
+// --- The fixture ---------------------------------------------------------------------------------
 
 static struct actor_link *node; // its name is "a"
 static struct actor_config *config;
 static struct actor *actor; // in the group "g", once it is joined
 static struct actor *second;
-static char told[sizeof sent]; // "g settled 2/2 view 1 by b: b a", each in a line of its own
+static char events[sizeof sent]; // lines such as "g settled 2/2 view 1 by b: b a"
 static void (*on_settling)(void);
-static int64_t until_ns; // as a callback of `settled` is told
-static uint32_t members; // as the last `slot` said
-static int unproven;     // lines of turns that did not stand
+static int64_t until_ns;    // actor_settled_until() in the callback of `settled`
+static uint32_t members;    // from the last `slot` event
+static int no_ack_warnings; // log lines about a turn that was not acknowledged
 
-static void add_event(const struct actor_event *event)
+static void log_event(const struct actor_event *event)
 {
-    add(told, "%s %s", event->group, actor_event_name(event->type));
+    append(events, "%s %s", event->group, actor_event_name(event->type));
     if (event->type == ACTOR_EVENT_SETTLED) {
-        add(told, " %u/%u view %d by %s:", event->index, event->total, (int)event->view, event->by);
+        append(events, " %u/%u view %d by %s:", event->index, event->total, (int)event->view,
+               event->by);
         for (size_t i = 0; i < event->roster.count; i++) {
-            add(told, " %s", event->roster.names[i]);
+            append(events, " %s", event->roster.names[i]);
         }
     } else if (event->reason != NULL) {
-        add(told, " %s", event->reason);
+        append(events, " %s", event->reason);
     }
-    add(told, "\n");
+    append(events, "\n");
 }
 
-static void on_event(void *context, struct actor *of, const struct actor_event *event)
+static void on_event(void *context, struct actor *receiver, const struct actor_event *event)
 {
     (void)context;
-    if (event->type != ACTOR_EVENT_PEER) { // it comes with `join` and `leave`
-        add_event(event);
+    if (event->type != ACTOR_EVENT_PEER) { // `peer` only accompanies `join` and `leave`
+        log_event(event);
     }
     if (event->type == ACTOR_EVENT_SETTLED) {
-        until_ns = actor_settled_until(of);
+        until_ns = actor_settled_until(receiver);
     }
     members = event->type == ACTOR_EVENT_SLOT ? event->members : members;
     if (event->type == ACTOR_EVENT_SETTLING && on_settling != NULL) {
@@ -178,24 +188,24 @@ static void on_log(void *context, enum actor_log_level level, const char *line)
 {
     (void)context;
     (void)level;
-    unproven += strstr(line, "no acknowledgement from the link") != NULL;
+    no_ack_warnings += strstr(line, "no acknowledgement from the link") != NULL;
 }
 
 static void set_up(void)
 {
-    struct actor_link_config *to = actor_link_config_new();
+    struct actor_link_config *link_config = actor_link_config_new();
     noting.proves = false;
-    unproven = 0;
-    actor_link_config_set_log(to, ACTOR_LOG_WARNING, on_log, NULL);
-    ck_assert_int_eq(actor_link_config_set_transport(to, &noting), ACTOR_OK);
-    ck_assert_int_eq(actor_link_config_set_name(to, "a"), ACTOR_OK);
-    ck_assert_int_eq(actor_link_config_set_url(to, "noting://h"), ACTOR_OK);
-    ck_assert_int_eq(actor_link_new(&node, to), ACTOR_OK);
-    actor_link_config_free(to);
+    no_ack_warnings = 0;
+    actor_link_config_set_log(link_config, ACTOR_LOG_WARNING, on_log, NULL);
+    ck_assert_int_eq(actor_link_config_set_transport(link_config, &noting), ACTOR_OK);
+    ck_assert_int_eq(actor_link_config_set_name(link_config, "a"), ACTOR_OK);
+    ck_assert_int_eq(actor_link_config_set_url(link_config, "noting://h"), ACTOR_OK);
+    ck_assert_int_eq(actor_link_new(&node, link_config), ACTOR_OK);
+    actor_link_config_free(link_config);
     config = actor_config_new();
     ck_assert_int_eq(actor_config_set_group(config, "g"), ACTOR_OK);
     actor = second = NULL;
-    sent[0] = told[0] = '\0';
+    sent[0] = events[0] = '\0';
     on_settling = NULL;
     until_ns = ahead_ns = 0;
     stopped_at.tv_sec = 0;
@@ -215,15 +225,16 @@ static void join_group(void)
     ck_assert_int_eq(actor_new(&actor, node, config, on_event, NULL), ACTOR_OK);
 }
 
-// In its group, with the link up, and what was sent and told by then set aside.
-static void come_up(void)
+// Joins the group, brings the link up, and clears both logs.
+static void join_and_connect(void)
 {
     join_group();
     opened.host_ops->up(opened.host);
-    sent[0] = told[0] = '\0';
+    sent[0] = events[0] = '\0';
 }
 
-static const char *taken(char *text)
+// Returns a copy of a log, and clears the log. The copy is valid until the next call.
+static const char *take_log(char *text)
 {
     static char copy[sizeof sent];
     memcpy(copy, text, sizeof copy);
@@ -231,7 +242,7 @@ static const char *taken(char *text)
     return copy;
 }
 
-static void hear(const char *channel, const struct message *m)
+static void receive(const char *channel, const struct message *m)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     size_t len = codec_encode(m, packet, sizeof packet);
@@ -247,18 +258,21 @@ static struct message vers_of_b(void)
     return m;
 }
 
-static void hear_view(int64_t view, bool settled, const uint32_t *waits)
+// Receives the member list "b a" from the turn holder b. `waits` marks the nodes whose old work is
+// awaited (S4), and may be NULL.
+static void receive_list(int64_t view, bool settled, const uint32_t *waits)
 {
     struct name names[] = {name_of("b"), name_of("a")};
     struct message m = {.type = MESSAGE_VIEW, .view = view, .settled = settled, .turn = 1};
     m.node = name_of("b");
     m.rules = RULES_CURRENT;
     m.members = (struct members){.count = 2, .names = names, .waits = waits};
-    hear("g/@", &m);
+    receive("g/@", &m);
 }
 
-// Step by step, until an index may be taken (S2). b leads meanwhile, and is the only one that does.
-static void wait_until_it_may_settle(void)
+// Lets 16 s pass, after which a node that has just connected may take an index (S2). Only b sends
+// beacons meanwhile. Clears both logs.
+static void wait_until_index_is_allowed(void)
 {
     struct message vers = vers_of_b();
     struct message turn = {.type = MESSAGE_PING, .node = name_of("b")};
@@ -267,17 +281,17 @@ static void wait_until_it_may_settle(void)
     turn.history.names[0] = turn.node;
     for (int half_s = 1; half_s <= 32; half_s++) {
         ahead_ns += S / 2;
-        hear("g", half_s % 16 == 2 ? &turn : &vers);
+        receive("g", half_s % 16 == 2 ? &turn : &vers);
     }
     // No timer has run, so every other jump has begun a pause (J4). Steps below the slack end it.
     for (int step = 0; step < 4; step++) {
         ahead_ns += 50 * MS;
-        hear("g", &vers);
+        receive("g", &vers);
     }
-    sent[0] = told[0] = '\0';
+    sent[0] = events[0] = '\0';
 }
 
-static void b_is(bool here)
+static void report_presence_of_b(bool here)
 {
     const struct actor_transport_peer peer = {
         .name = "b", .here = here, .about = here ? "{\"groups\":[\"g\",\"h\"]}" : NULL};
@@ -308,7 +322,7 @@ static int set_settle(int64_t amount)
 static const struct {
     int (*set)(int64_t amount);
     int64_t amount;
-    const char *why; // NULL: it is allowed
+    const char *why; // the error message; NULL: the amount is allowed
 } amounts[] = {
     {set_prefer, 0, NULL},
     {set_prefer, 100, NULL},
@@ -329,16 +343,17 @@ static const struct {
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("instant");
 
-TEST(an_amount_has_bounds, .loops = sizeof amounts / sizeof *amounts)
+TEST(prefer_drain_and_settle_are_checked_against_their_bounds,
+     .loops = sizeof amounts / sizeof *amounts)
 {
     bool is_allowed = amounts[_i].why == NULL;
     ck_assert_int_eq(amounts[_i].set(amounts[_i].amount), is_allowed ? ACTOR_OK : ACTOR_EINVAL);
     ck_assert_str_eq(actor_config_why(config), is_allowed ? "" : amounts[_i].why);
 }
 
-TEST(to_settle_takes_a_slot)
+TEST(settle_time_below_the_minimum_for_the_cycle_is_refused)
 {
-    int64_t least_ns = 10 * S + 1500 * MS * 9 / 2; // of the default parameters
+    int64_t least_ns = 10 * S + 1500 * MS * 9 / 2; // with the default parameters
     ck_assert_int_eq(actor_config_set_settle(config, least_ns - 1), ACTOR_OK);
     ck_assert_int_eq(actor_new(&actor, node, config, NULL, NULL), ACTOR_EINVAL);
     ck_assert_str_eq(actor_config_why(config), "settle must be at least cycle + 4.5 gap");
@@ -346,8 +361,9 @@ TEST(to_settle_takes_a_slot)
     join_group();
 }
 
-// A program that looks at no result would run with a default instead.
-TEST(what_was_refused_is_not_forgotten)
+// Otherwise a program that ignores the setters' results would run with settings that it did not
+// want.
+TEST(refused_setting_fails_actor_new_until_it_is_corrected)
 {
     ck_assert_int_eq(actor_config_set_prefer(config, 70), ACTOR_OK);
     ck_assert_int_eq(actor_config_set_prefer(config, 101), ACTOR_EINVAL);
@@ -363,30 +379,30 @@ TEST(what_was_refused_is_not_forgotten)
     ck_assert_int_eq(actor_config_set_drain(config, 0), ACTOR_OK);
     join_group();
     opened.host_ops->up(opened.host);
-    ck_assert_str_eq(taken(sent), "g init\ng vers prefer 70 preempt\n");
+    ck_assert_str_eq(take_log(sent), "g init\ng vers prefer 70 preempt\n");
 }
 
-// Its views would travel where presences do.
-TEST(no_group_is_called_at)
+// The member lists of such a group would use the topics of the presence records.
+TEST(at_sign_alone_is_refused_as_a_group_name)
 {
     ck_assert_int_eq(actor_config_set_group(config, "@"), ACTOR_EINVAL);
     ck_assert_ptr_nonnull(strstr(actor_config_why(config), "not @"));
     ck_assert_int_eq(actor_config_set_group(config, "@2"), ACTOR_OK);
 }
 
-TEST(one_that_is_never_index_1_prefers_nothing)
+TEST(never_overrides_prefer_and_preempt)
 {
     ck_assert_int_eq(actor_config_set_prefer(config, 70), ACTOR_OK);
     ck_assert_int_eq(actor_config_set_preempt(config, true), ACTOR_OK);
     ck_assert_int_eq(actor_config_set_never(config, true), ACTOR_OK);
     join_group();
     opened.host_ops->up(opened.host);
-    ck_assert_str_eq(taken(sent), "g init\ng vers never\n");
+    ck_assert_str_eq(take_log(sent), "g init\ng vers never\n");
 }
 
-// --- What is told --------------------------------------------------------------------------------
+// --- Events, the log and the value ---------------------------------------------------------------
 
-TEST(a_slot_counts_members_and_no_other_names)
+TEST(slot_event_does_not_count_names_known_only_from_a_history)
 {
     struct message turn = {.type = MESSAGE_PING, .node = name_of("b")};
     turn.value = (struct value){(const uint8_t *)"\x05", 1};
@@ -394,47 +410,49 @@ TEST(a_slot_counts_members_and_no_other_names)
     turn.history.names[0] = turn.node;
     turn.history.names[1] = name_of("once");
     turn.history.names[2] = name_of("before");
-    come_up();
-    hear("g", &turn);
-    wait_until_it_may_settle();
+    join_and_connect();
+    receive("g", &turn);
+    wait_until_index_is_allowed();
     ck_assert_uint_eq(members, 2);
-    b_is(true);
-    b_is(false);
-    wait_until_it_may_settle();
+    report_presence_of_b(true);
+    report_presence_of_b(false);
+    wait_until_index_is_allowed();
     ck_assert_uint_eq(members, 2);
 }
 
-TEST(what_may_linger_is_believed_when_a_view_names_it)
+// A broker's presence record may be outdated, so it does not make b a member by itself (H1).
+TEST(unconfirmed_peer_joins_when_a_member_list_names_it)
 {
     node->peers.needs_confirmation = true;
-    come_up();
-    b_is(true);
-    ck_assert_str_eq(taken(told), "");
-    hear_view(1, false, NULL);
-    ck_assert_str_eq(taken(told), "g join new\n");
+    join_and_connect();
+    report_presence_of_b(true);
+    ck_assert_str_eq(take_log(events), "");
+    receive_list(1, false, NULL);
+    ck_assert_str_eq(take_log(events), "g join new\n");
 }
 
-// A broker that confirms only what it is asked for: each turn begins, and none stands.
-TEST(turns_that_do_not_stand_are_one_line_in_the_log)
+// The transport acknowledges only on request. The node sends several beacons, but none is
+// acknowledged in time, so it never holds the turn (J3).
+TEST(unacknowledged_beacons_cause_only_one_warning)
 {
     noting.proves = true;
-    come_up();
+    join_and_connect();
     for (int half_s = 0; half_s < 200; half_s++) {
-        is_asked = false;
+        is_ack_requested = false;
         ahead_ns += S / 2;
         ck_assert_int_eq(actor_set_value(actor, half_s % 2 ? "1" : "2"), ACTOR_OK);
-        if (is_asked) {
+        if (is_ack_requested) {
             opened.host_ops->proof(opened.host, now_ns());
         }
     }
     ck_assert_ptr_nonnull(strstr(strstr(sent, "ping") + 4, "ping"));
-    ck_assert_int_eq(unproven, 1);
+    ck_assert_int_eq(no_ack_warnings, 1);
 }
 
-TEST(a_value_is_told_as_it_was_set)
+TEST(value_can_be_read_back_into_a_large_enough_buffer)
 {
     char text[16];
-    come_up();
+    join_and_connect();
     ck_assert_int_eq(actor_set_value(actor, "[1,\"x\"]"), ACTOR_OK);
     ck_assert_int_eq(actor_value(actor, text, sizeof text), (int)strlen(text));
     ck_assert_ptr_nonnull(strstr(text, "\"x\""));
@@ -443,100 +461,99 @@ TEST(a_value_is_told_as_it_was_set)
 
 // --- The index -----------------------------------------------------------------------------------
 
-TEST(an_index_counts_until_it_is_given_up)
+TEST(index_is_valid_from_a_settled_list_until_the_link_goes_down)
 {
-    come_up();
-    wait_until_it_may_settle();
+    join_and_connect();
+    wait_until_index_is_allowed();
     ck_assert_int_eq(actor_settled_until(actor), 0);
-    hear_view(1, false, NULL);
+    receive_list(1, false, NULL);
     ck_assert_int_eq(actor_settled_until(actor), 0);
     int64_t before_ns = now_ns();
-    hear_view(1, true, NULL);
-    ck_assert_str_eq(taken(told), "g settled 2/2 view 1 by b: b a\n");
-    int64_t lapse_ns = 10 * S + 1500 * MS * 7 / 2; // of the default parameters
+    receive_list(1, true, NULL);
+    ck_assert_str_eq(take_log(events), "g settled 2/2 view 1 by b: b a\n");
+    int64_t lapse_ns = 10 * S + 1500 * MS * 7 / 2; // with the default parameters
     ck_assert_int_ge(actor_settled_until(actor), before_ns + lapse_ns);
     ck_assert_int_le(actor_settled_until(actor), now_ns() + lapse_ns);
     ck_assert_int_eq(until_ns, actor_settled_until(actor));
     opened.host_ops->down(opened.host, "a cable");
-    ck_assert_str_eq(taken(told), "g settling\ng link-down a cable\n");
+    ck_assert_str_eq(take_log(events), "g settling\ng link-down a cable\n");
     ck_assert_int_eq(actor_settled_until(actor), 0);
 }
 
-TEST(a_confirmation_lets_it_count_for_longer)
+TEST(repeated_settled_list_extends_the_index_without_an_event)
 {
-    come_up();
-    wait_until_it_may_settle();
-    hear_view(1, true, NULL);
+    join_and_connect();
+    wait_until_index_is_allowed();
+    receive_list(1, true, NULL);
     int64_t first_ns = actor_settled_until(actor);
-    hear_view(1, true, NULL);
+    receive_list(1, true, NULL);
     ck_assert_int_gt(actor_settled_until(actor), first_ns);
-    ck_assert_str_eq(taken(told), "g settled 2/2 view 1 by b: b a\n");
+    ck_assert_str_eq(take_log(events), "g settled 2/2 view 1 by b: b a\n");
 }
 
-// The loop does not run: it is over all the same.
-TEST(an_index_is_over_by_the_clock)
+TEST(index_expires_even_if_the_loop_does_not_run)
 {
-    come_up();
-    wait_until_it_may_settle();
-    hear_view(1, true, NULL);
+    join_and_connect();
+    wait_until_index_is_allowed();
+    receive_list(1, true, NULL);
     ck_assert_int_gt(actor_settled_until(actor), 0);
-    ahead_ns += 10 * S + 1500 * MS * 7 / 2; // of the default parameters
+    ahead_ns += 10 * S + 1500 * MS * 7 / 2; // with the default parameters
     ck_assert_int_eq(actor_settled_until(actor), 0);
-    ck_assert_str_eq(taken(told), "g settled 2/2 view 1 by b: b a\n");
+    ck_assert_str_eq(take_log(events), "g settled 2/2 view 1 by b: b a\n");
 }
 
-// --- That it has stopped -------------------------------------------------------------------------
+// --- Confirming that the old work has stopped (S4) -----------------------------------------------
 
 static const uint32_t all_wait[] = {0, 1, 1};
 
-TEST(that_it_has_stopped_is_told_once)
+TEST(drained_is_sent_once_and_only_after_the_index_has_ended)
 {
     ck_assert_int_eq(actor_config_set_drain(config, 60 * S), ACTOR_OK);
-    come_up();
-    wait_until_it_may_settle();
-    hear_view(1, true, NULL);
-    ck_assert_int_eq(actor_drained(actor), ACTOR_OK); // of nothing: it has an index
-    ck_assert_str_eq(taken(sent), "");
-    hear_view(2, false, all_wait);
-    ck_assert_str_eq(taken(told), "g settled 2/2 view 1 by b: b a\ng settling\n");
-    ck_assert_str_eq(taken(sent), "");
+    join_and_connect();
+    wait_until_index_is_allowed();
+    receive_list(1, true, NULL);
+    ck_assert_int_eq(actor_drained(actor), ACTOR_OK); // no effect: the index is still valid
+    ck_assert_str_eq(take_log(sent), "");
+    receive_list(2, false, all_wait);
+    ck_assert_str_eq(take_log(events), "g settled 2/2 view 1 by b: b a\ng settling\n");
+    ck_assert_str_eq(take_log(sent), "");
     ck_assert_int_eq(actor_drained(actor), ACTOR_OK);
-    ck_assert_str_eq(taken(sent), "g/@ drained 1\n");
+    ck_assert_str_eq(take_log(sent), "g/@ drained 1\n");
     ck_assert_int_eq(actor_drained(actor), ACTOR_OK);
-    ck_assert_str_eq(taken(sent), "");
+    ck_assert_str_eq(take_log(sent), "");
 }
 
-static void say_drained(void)
+static void call_drained(void)
 {
     ck_assert_int_eq(actor_drained(actor), ACTOR_OK);
 }
 
-TEST(it_may_say_so_where_it_is_told_to_stop)
+TEST(drained_may_be_called_from_the_settling_callback)
 {
     ck_assert_int_eq(actor_config_set_drain(config, 60 * S), ACTOR_OK);
-    come_up();
-    wait_until_it_may_settle();
-    hear_view(1, true, NULL);
-    on_settling = say_drained;
-    hear_view(2, false, all_wait);
-    ck_assert_str_eq(taken(sent), "g/@ drained 1\n");
+    join_and_connect();
+    wait_until_index_is_allowed();
+    receive_list(1, true, NULL);
+    on_settling = call_drained;
+    receive_list(2, false, all_wait);
+    ck_assert_str_eq(take_log(sent), "g/@ drained 1\n");
 }
 
-TEST(where_nobody_waits_nothing_is_told)
+TEST(drained_is_not_sent_if_the_list_awaits_no_member)
 {
-    come_up();
-    wait_until_it_may_settle();
-    hear_view(1, true, NULL);
-    hear_view(2, false, NULL);
+    join_and_connect();
+    wait_until_index_is_allowed();
+    receive_list(1, true, NULL);
+    receive_list(2, false, NULL);
     ck_assert_int_eq(actor_drained(actor), ACTOR_OK);
-    ck_assert_str_eq(taken(sent), "");
+    ck_assert_str_eq(take_log(sent), "");
 }
 
 // --- Absence -------------------------------------------------------------------------------------
 
 static const struct {
     int64_t span_ns;
-    const char *sent; // NULL: it is refused
+    const char *sent; // NULL: the span is refused
 } spans[] = {
     {0, "g vers\n"},
     {1, "g vers away 1\n"},
@@ -551,17 +568,17 @@ static const struct {
 TEST(absence_is_announced_in_whole_seconds, .loops = sizeof spans / sizeof *spans)
 {
     const char *expected = spans[_i].sent;
-    come_up();
+    join_and_connect();
     ck_assert_int_eq(actor_away(actor, spans[_i].span_ns),
                      expected != NULL ? ACTOR_OK : ACTOR_EINVAL);
-    ck_assert_str_eq(taken(sent), expected != NULL ? expected : "");
+    ck_assert_str_eq(take_log(sent), expected != NULL ? expected : "");
 }
 
 TEST(absence_may_be_announced_before_the_link_is_up)
 {
     join_group();
     ck_assert_int_eq(actor_away(actor, 3600 * S), ACTOR_OK);
-    ck_assert_str_eq(taken(sent), "");
+    ck_assert_str_eq(take_log(sent), "");
     opened.host_ops->up(opened.host);
     static const char begin[] = "g init\ng vers away ";
     ck_assert_int_eq(strncmp(sent, begin, strlen(begin)), 0);
@@ -571,43 +588,44 @@ TEST(absence_may_be_announced_before_the_link_is_up)
 
 TEST(absence_may_be_taken_back)
 {
-    come_up();
+    join_and_connect();
     ck_assert_int_eq(actor_away(actor, 60 * S), ACTOR_OK);
-    taken(sent);
+    take_log(sent);
     ck_assert_int_eq(actor_away(actor, 0), ACTOR_OK);
-    ck_assert_str_eq(taken(sent), "g vers\n");
+    ck_assert_str_eq(take_log(sent), "g vers\n");
 }
 
 static const struct {
     uint32_t away_s;
-    const char *told;
+    const char *events;
 } absences[] = {
     {0, "g settling\ng leave lost\n"},
     {60, ""},
 };
 
-TEST(one_that_is_away_is_no_loss_to_the_others, .loops = sizeof absences / sizeof *absences)
+TEST(loss_of_a_member_ends_the_index_unless_it_announced_an_absence,
+     .loops = sizeof absences / sizeof *absences)
 {
     struct message vers = vers_of_b();
     vers.away_s = absences[_i].away_s;
-    come_up();
-    b_is(true);
-    wait_until_it_may_settle();
-    hear("g", &vers);
-    hear_view(1, true, NULL);
-    ck_assert_str_eq(taken(told), "g settled 2/2 view 1 by b: b a\n");
-    b_is(false);
-    bool stays = absences[_i].told[0] == '\0';
+    join_and_connect();
+    report_presence_of_b(true);
+    wait_until_index_is_allowed();
+    receive("g", &vers);
+    receive_list(1, true, NULL);
+    ck_assert_str_eq(take_log(events), "g settled 2/2 view 1 by b: b a\n");
+    report_presence_of_b(false);
+    bool stays = absences[_i].events[0] == '\0';
     ck_assert_int_eq(actor_settled_until(actor) != 0, stays);
-    ck_assert_int_eq(strstr(told, "g settling\n") == NULL, stays);
-    ck_assert_int_eq(strstr(told, "g leave lost\n") == NULL, stays);
-    ck_assert_uint_eq(strlen(told), strlen(absences[_i].told));
+    ck_assert_int_eq(strstr(events, "g settling\n") == NULL, stays);
+    ck_assert_int_eq(strstr(events, "g leave lost\n") == NULL, stays);
+    ck_assert_uint_eq(strlen(events), strlen(absences[_i].events));
 }
 
 // --- The turn ------------------------------------------------------------------------------------
 
-// Puts the clock ahead to when the library wants to wake, and wakes it.
-static void wake_in_time(void)
+// Advances the clock to the expiry of the library's timer, and runs that timer.
+static void run_next_timer(void)
 {
     const struct itimerspec at_once = {.it_value.tv_nsec = 1};
     int64_t left_ns = timer.it_value.tv_sec * S + timer.it_value.tv_nsec - now_ns();
@@ -616,139 +634,144 @@ static void wake_in_time(void)
     actor_link_dispatch(node);
 }
 
-// Acknowledges everything until the next packet of a kind is sent. Then acknowledges that packet,
-// or only one that was sent a moment before it.
+// Acknowledges everything until `*packet_ns` changes, which shows that the awaited packet was sent.
+// With `is_own`, then acknowledges that packet, and otherwise only one from just before it.
 static void acknowledge_next(const int64_t *packet_ns, bool is_own)
 {
     const int64_t moment_ns = 2000; // two readings of the stopped clock
     int64_t last_ns = *packet_ns;
     for (int step = 0; step < 100 && *packet_ns == last_ns; step++) {
         opened.host_ops->proof(opened.host, now_ns());
-        sent[0] = told[0] = '\0';
-        wake_in_time();
+        sent[0] = events[0] = '\0';
+        run_next_timer();
     }
     ck_assert_int_ne(*packet_ns, last_ns);
     opened.host_ops->proof(opened.host, *packet_ns - (is_own ? 0 : moment_ns));
 }
 
-// J3
+// Rule J3. The beacon itself is acknowledged only in run 1.
 TEST(a_turn_needs_the_acknowledgement_of_its_own_beacon, .loops = 2)
 {
     noting.proves = true;
-    come_up();
+    join_and_connect();
     acknowledge_next(&beacon_ns, _i);
     for (int step = 0; step < 100 && now_ns() < beacon_ns + 2 * S; step++) {
-        wake_in_time();
+        run_next_timer();
     }
-    ck_assert_int_eq(strstr(told, "g tag") != NULL, _i);
+    ck_assert_int_eq(strstr(events, "g tag") != NULL, _i);
 }
 
-// L3
+// Rule L3. The steady leader's last heartbeat is acknowledged only in run 1.
 TEST(a_renewal_needs_the_acknowledgement_of_its_own_heartbeat, .loops = 2)
 {
     noting.proves = true;
     ck_assert_int_eq(actor_config_set_lease(config, 3 * S), ACTOR_OK); // below the keepalive
-    come_up();
+    join_and_connect();
     for (int renewals = 0; renewals < 20; renewals++) {
         acknowledge_next(&renewal_ns, true);
     }
     acknowledge_next(&renewal_ns, _i);
-    ck_assert_int_eq(strstr(told, "g steady\n") != NULL, _i);
+    ck_assert_int_eq(strstr(events, "g steady\n") != NULL, _i);
 }
 
-// Alone, it is tagged when it has listened and nobody has spoken.
-static void come_up_and_lead(void)
+// Joins the group, and runs timers until this node, which is alone, holds the turn.
+static void join_and_take_the_turn(void)
 {
-    come_up();
+    join_and_connect();
     ck_assert_int_eq(actor_hand_over(actor, "b"), ACTOR_ESTATE);
     for (int times = 0; times < 1000 && actor_tagged_until(actor) == 0; times++) {
-        wake_in_time();
+        run_next_timer();
     }
     ck_assert_int_gt(actor_tagged_until(actor), 0);
 }
 
-TEST(a_turn_goes_to_one_that_was_heard)
+TEST(hand_over_ends_the_turn_and_names_the_successor)
 {
     struct message vers = vers_of_b();
-    come_up_and_lead();
-    hear("g", &vers);
-    sent[0] = told[0] = '\0';
+    join_and_take_the_turn();
+    receive("g", &vers);
+    sent[0] = events[0] = '\0';
     ck_assert_int_eq(actor_hand_over(actor, "b"), ACTOR_OK);
     ck_assert_int_eq(actor_tagged_until(actor), 0);
-    ck_assert_str_eq(taken(told), "g untag handover\n");
-    ck_assert_str_eq(taken(sent), "g vers heir b\n");
+    ck_assert_str_eq(take_log(events), "g untag handover\n");
+    ck_assert_str_eq(take_log(sent), "g vers heir b\n");
     ck_assert_int_eq(actor_hand_over(actor, "b"), ACTOR_ESTATE);
 }
 
-static void hear_b(bool unready, bool left)
+static void receive_vers_from_b(bool unready, bool left)
 {
     struct message vers = vers_of_b();
     vers.unready = unready;
     vers.left = left;
-    hear("g", &vers);
+    receive("g", &vers);
 }
 
-TEST(a_turn_goes_to_nobody_that_cannot_lead)
+TEST(hand_over_is_refused_for_an_unknown_invalid_or_unready_successor)
 {
-    static const char *const strangers[] = {"b", "a", "", "b/c", "b\n"};
-    come_up_and_lead();
-    for (size_t i = 0; i < sizeof strangers / sizeof *strangers; i++) {
-        ck_assert_int_eq(actor_hand_over(actor, strangers[i]), ACTOR_EINVAL);
+    static const char *const invalid_successors[] = {"b", "a", "", "b/c", "b\n"};
+    join_and_take_the_turn();
+    for (size_t i = 0; i < sizeof invalid_successors / sizeof *invalid_successors; i++) {
+        ck_assert_int_eq(actor_hand_over(actor, invalid_successors[i]), ACTOR_EINVAL);
     }
-    hear_b(true, false);
+    receive_vers_from_b(true, false);
     ck_assert_int_eq(actor_hand_over(actor, "b"), ACTOR_EINVAL);
-    hear_b(true, true);
+    receive_vers_from_b(true, true);
     ck_assert_int_eq(actor_hand_over(actor, "b"), ACTOR_EINVAL);
     ck_assert_int_gt(actor_tagged_until(actor), 0);
 }
 
-// --- Greetings -----------------------------------------------------------------------------------
+// --- Probes and batches --------------------------------------------------------------------------
 
+// Builds a probe, which a transport sends to test that it receives its own packets (M4). The
+// transport interface calls it a greeting. Returns its length, or 0 if there is none.
 static size_t greeting(const char *channel, uint8_t *packet)
 {
     return opened.host_ops->greeting(opened.host, channel, packet);
 }
 
-// Nobody is called as it says, so that this node hears its own is as good as that of another.
-TEST(a_greeting_changes_nothing)
+// A probe has a random name that belongs to no node, so this node's own probe can stand in for
+// another node's.
+TEST(received_probe_changes_nothing)
 {
     static const char *const channels[] = {"g", "g/@"};
     uint8_t packet[MESSAGE_MAX_BYTES];
-    come_up();
-    wait_until_it_may_settle();
-    hear_view(1, true, NULL);
-    taken(told);
+    join_and_connect();
+    wait_until_index_is_allowed();
+    receive_list(1, true, NULL);
+    take_log(events);
     int64_t until = actor_settled_until(actor);
     for (int i = 0; i < 20; i++) {
         size_t len = greeting(channels[i % 2], packet);
         ck_assert_uint_gt(len, 0);
         opened.host_ops->message(opened.host, channels[i % 2], packet, len);
     }
-    ck_assert_str_eq(taken(told), "");
-    ck_assert_str_eq(taken(sent), "");
+    ck_assert_str_eq(take_log(events), "");
+    ck_assert_str_eq(take_log(sent), "");
     ck_assert_int_eq(actor_settled_until(actor), until);
     for (unsigned reason = 0; reason < actor_drop_reasons(); reason++) {
         ck_assert_uint_eq(actor_dropped(actor, reason), 0);
     }
 }
 
-// The times are counted in steps of 17 ms. A batch may lie across two steps.
-TEST(very_many_groups_begin_in_eight_batches, .loops = 2)
+// With 100 groups (run 0), the link gathers their deadlines in eight batches, but with 99 it does
+// not. Deadlines are rounded to steps of 17 ms, and a batch may span two steps.
+TEST(one_hundred_groups_start_in_eight_batches, .loops = 2)
 {
     enum { MANY = 100 };
     struct actor *actors[MANY] = {0};
     char group[16];
     int count = MANY - _i, times = 0;
-    stopped_at = (struct timespec){.tv_sec = stopped_at.tv_sec + 2}; // all draw in one second
+    // The batches change each second, so the test starts at the beginning of one.
+    stopped_at = (struct timespec){.tv_sec = stopped_at.tv_sec + 2};
     for (int i = 0; i < count; i++) {
         snprintf(group, sizeof group, "g%d", i);
         actor_config_set_group(config, group);
         ck_assert_int_eq(actor_new(&actors[i], node, config, on_event, NULL), ACTOR_OK);
     }
     opened.host_ops->up(opened.host);
-    // A lease message directly follows each `init`. Those may lie across two steps as well.
+    // A lease message directly follows each `init`. Those messages may span two steps as well.
     ahead_ns += 35 * MS;
-    wake_in_time();
+    run_next_timer();
     for (const struct link_group *handle = node->group_table.first; handle != NULL;
          handle = handle->next) {
         const struct link_group *first = node->group_table.first;
@@ -763,7 +786,7 @@ TEST(very_many_groups_begin_in_eight_batches, .loops = 2)
     }
 }
 
-TEST(no_two_greetings_are_equal)
+TEST(successive_probes_differ)
 {
     uint8_t one[MESSAGE_MAX_BYTES], two[MESSAGE_MAX_BYTES];
     join_group();
@@ -777,14 +800,14 @@ TEST(a_batch_waits_for_a_tenth_of_the_shortest_gap)
 {
     ck_assert_int_eq(actor_config_set_gap(config, 2 * NS_PER_S), ACTOR_OK);
     join_group();
-    ck_assert_int_eq(opened.host_ops->batch_ns(opened.host), 150000000); // of the default
+    ck_assert_int_eq(opened.host_ops->batch_ns(opened.host), 150000000); // the default gap is less
     actor_config_set_group(config, "h");
     ck_assert_int_eq(actor_config_set_gap(config, NS_PER_S / 5), ACTOR_OK);
     ck_assert_int_eq(actor_new(&second, node, config, on_event, NULL), ACTOR_OK);
     ck_assert_int_eq(opened.host_ops->batch_ns(opened.host), 20000000);
 }
 
-TEST(one_that_only_listens_greets_nobody)
+TEST(probe_exists_only_for_a_joined_and_enabled_group)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
     ck_assert_int_eq(actor_config_set_enabled(config, false), ACTOR_OK);
@@ -798,40 +821,40 @@ TEST(one_that_only_listens_greets_nobody)
 
 // --- From inside a callback ----------------------------------------------------------------------
 
-static void join_another(void)
+static void join_second_group(void)
 {
     on_settling = NULL;
     ck_assert_int_eq(actor_config_set_group(config, "h"), ACTOR_OK);
     ck_assert_int_eq(actor_new(&second, node, config, on_event, NULL), ACTOR_OK);
 }
 
-// The rest of the first group's step is neither lost nor done twice.
+// The first group's remaining events and packets must be neither lost nor repeated.
 TEST(a_group_may_be_joined_in_a_callback)
 {
     join_group();
-    b_is(true);
-    ck_assert_str_eq(taken(told), "g setup\ng join new\n");
-    on_settling = join_another;
+    report_presence_of_b(true);
+    ck_assert_str_eq(take_log(events), "g setup\ng join new\n");
+    on_settling = join_second_group;
     opened.host_ops->up(opened.host);
-    ck_assert_str_eq(taken(told), "g link-up\ng settling\n"
-                                  "h setup\nh join new\nh link-up\nh settling\n");
-    ck_assert_str_eq(taken(sent), "g init\ng vers\nh init\nh vers\n");
+    ck_assert_str_eq(take_log(events), "g link-up\ng settling\n"
+                                       "h setup\nh join new\nh link-up\nh settling\n");
+    ck_assert_str_eq(take_log(sent), "g init\ng vers\nh init\nh vers\n");
 }
 
-static void join_another_at_link_up(void *context, struct actor *of,
-                                    const struct actor_event *event)
+static void join_second_group_at_link_up(void *context, struct actor *receiver,
+                                         const struct actor_event *event)
 {
-    on_event(context, of, event);
+    on_event(context, receiver, event);
     if (event->type == ACTOR_EVENT_LINK_UP) {
-        join_another();
+        join_second_group();
     }
 }
 
-TEST(a_group_that_is_joined_when_the_link_comes_up_is_told_so_once)
+TEST(group_joined_in_the_link_up_callback_gets_link_up_once)
 {
-    ck_assert_int_eq(actor_new(&actor, node, config, join_another_at_link_up, NULL), ACTOR_OK);
-    taken(told);
+    ck_assert_int_eq(actor_new(&actor, node, config, join_second_group_at_link_up, NULL), ACTOR_OK);
+    take_log(events);
     opened.host_ops->up(opened.host);
-    ck_assert_str_eq(taken(told), "g link-up\ng settling\nh setup\nh link-up\nh settling\n");
-    ck_assert_str_eq(taken(sent), "g init\ng vers\nh init\nh vers\n");
+    ck_assert_str_eq(take_log(events), "g link-up\ng settling\nh setup\nh link-up\nh settling\n");
+    ck_assert_str_eq(take_log(sent), "g init\ng vers\nh init\nh vers\n");
 }
