@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Tests that all that has arrived is read before a timer acts: packets in a socket, as many as
-// there are, packets in a list of a thread, and news of peers. The seat is one that writes down
-// what a link tells it. The transport reads one packet in each round of the loop.
+// Tests that a link reads all pending input before its timer fires. Otherwise a node could send a
+// beacon or expire a member although a packet that prevents this has already arrived. The input is
+// packets in a socket, packets that a transport's thread has queued, and presence notifications.
+//
+// The fixture is a real link with a fake transport, which reads one packet in each iteration of the
+// loop. In place of a group's engine, a recorder appends one character to `calls` for each input.
 #include "asyncactor/actor.h"
 #include "fake.h"
 #include "harness/test.h"
@@ -16,8 +19,8 @@
 
 // --- A clock that stands still -------------------------------------------------------------------
 
-// In place of libc's, for the library as well: no timer is late unless a test says so. The kernel's
-// own clock is past it, so that a timer set to it is ready at once.
+// Replaces libc's function, for the library too, so that a timer is late only if a test makes it
+// so. The kernel's clock is past this time, so a timer that is set to it expires at once.
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
     if (clock == CLOCK_BOOTTIME) {
@@ -27,16 +30,16 @@ int clock_gettime(clockid_t clock, struct timespec *now)
     return (int)syscall(TIME_SYSCALL(clock_gettime), clock, now);
 }
 
-// --- A transport with a socket, and a list that a thread would fill ------------------------------
+// --- A transport with a socket, and a queue that a thread would fill -----------------------------
 
-static int inbox[2]; // packets are written to the second
+static int inbox[2]; // a socket pair; the tests write to inbox[1]
 static uv_poll_t reader;
 static uv_async_t wake;
-static int listed;      // packets
-static bool is_about_b; // the packet that comes
+static int queued_packets;
+static bool packet_reports_b; // a packet from the socket is a presence notification about b
 static int open_handles;
 
-static void tell_of_b(void)
+static void report_b_present(void)
 {
     const struct actor_transport_peer peer = {
         .name = "b", .here = true, .about = "{\"groups\":[\"g\"]}"};
@@ -51,8 +54,8 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     (void)events;
     ck_assert_int_eq(status, 0);
     ck_assert_int_gt(len, 0);
-    if (is_about_b) {
-        tell_of_b();
+    if (packet_reports_b) {
+        report_b_present();
     } else {
         opened.host_ops->message(opened.host, "g", packet, (size_t)len);
     }
@@ -61,7 +64,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 static void on_wake(uv_async_t *async)
 {
     (void)async;
-    for (; listed > 0; listed--) {
+    for (; queued_packets > 0; queued_packets--) {
         opened.host_ops->message(opened.host, "g", "p", 1);
     }
 }
@@ -105,17 +108,17 @@ static const struct actor_transport_ops reading = {
     .close = reading_close,
 };
 
-// --- A seat that writes down what it is told -----------------------------------------------------
+// --- A group that records its inputs -------------------------------------------------------------
 
 static struct actor_link *node; // its name is "a"
-static char told[1024];         // "p": a packet, "t": the timer, "+" and "-": hints
+static char calls[1024];        // "p": a packet, "t": the timer, "+": present, "-": gone
 static int64_t deadline_ns;
-static int answers; // packets that come while one is read
+static int further_packets; // how many more packets arrive, each while the last one is read
 
-static void note(const char *what)
+static void record(const char *what)
 {
-    size_t used = strlen(told);
-    snprintf(told + used, sizeof told - used, "%s", what);
+    size_t used = strlen(calls);
+    snprintf(calls + used, sizeof calls - used, "%s", what);
 }
 
 static void send_packet(void)
@@ -123,92 +126,92 @@ static void send_packet(void)
     ck_assert_int_eq(send(inbox[1], "p", 1, 0), 1);
 }
 
-static int64_t noting_deadline(const struct link_group *group_handle)
+static int64_t recorder_deadline(const struct link_group *group_handle)
 {
     (void)group_handle;
     return deadline_ns;
 }
 
-static void noting_step(struct link_group *group_handle, const struct input *input)
+static void recorder_step(struct link_group *group_handle, const struct input *input)
 {
     (void)group_handle;
     if (input->type == INPUT_TIMER) {
         deadline_ns = NEVER;
-        note("t");
+        record("t");
     } else if (input->type == INPUT_PEER_PRESENT || input->type == INPUT_PEER_GONE) {
-        note(input->type == INPUT_PEER_PRESENT ? "+" : "-");
+        record(input->type == INPUT_PEER_PRESENT ? "+" : "-");
     }
 }
 
-static void noting_packet(struct link_group *group_handle, const char *channel, const void *bytes,
-                          size_t len)
+static void recorder_packet(struct link_group *group_handle, const char *channel, const void *bytes,
+                            size_t len)
 {
     (void)group_handle;
     (void)channel;
     (void)bytes;
     (void)len;
-    note("p");
-    if (answers > 0) {
-        answers--;
+    record("p");
+    if (further_packets > 0) {
+        further_packets--;
         send_packet();
     }
 }
 
-static void noting_overrun(struct link_group *group_handle, uint64_t count)
+static void recorder_overrun(struct link_group *group_handle, uint64_t count)
 {
     (void)group_handle;
     (void)count;
 }
 
-static void noting_change(struct link_group *group_handle, bool up)
+static void recorder_change(struct link_group *group_handle, bool up)
 {
     (void)group_handle;
     (void)up;
 }
 
-static bool noting_requests(struct link_group *group_handle)
+static bool recorder_requests(struct link_group *group_handle)
 {
     (void)group_handle;
     return true;
 }
 
-static void noting_peer(struct link_group *of, const char *peer)
+static void recorder_peer(struct link_group *of, const char *peer)
 {
     (void)of;
     (void)peer;
 }
 
-static const struct link_group_ops noting = {
-    .deadline_ns = noting_deadline,
-    .step = noting_step,
-    .packet = noting_packet,
-    .overrun = noting_overrun,
-    .announce = noting_peer,
-    .peer_changed = noting_peer,
-    .changed = noting_change,
-    .run_requests = noting_requests,
+static const struct link_group_ops recorder = {
+    .deadline_ns = recorder_deadline,
+    .step = recorder_step,
+    .packet = recorder_packet,
+    .overrun = recorder_overrun,
+    .announce = recorder_peer,
+    .peer_changed = recorder_peer,
+    .changed = recorder_change,
+    .run_requests = recorder_requests,
 };
 
-// --- Tools ---------------------------------------------------------------------------------------
+// --- The fixture ---------------------------------------------------------------------------------
 
 static struct link_group group_handle;
 
 static void set_up(void)
 {
-    struct actor_link_config *to = actor_link_config_new();
-    ck_assert_int_eq(actor_link_config_set_transport(to, &reading), ACTOR_OK);
-    ck_assert_int_eq(actor_link_config_set_name(to, "a"), ACTOR_OK);
-    ck_assert_int_eq(actor_link_config_set_url(to, "reading://h"), ACTOR_OK);
-    ck_assert_int_eq(actor_link_new(&node, to), ACTOR_OK);
-    actor_link_config_free(to);
+    struct actor_link_config *link_config = actor_link_config_new();
+    ck_assert_int_eq(actor_link_config_set_transport(link_config, &reading), ACTOR_OK);
+    ck_assert_int_eq(actor_link_config_set_name(link_config, "a"), ACTOR_OK);
+    ck_assert_int_eq(actor_link_config_set_url(link_config, "reading://h"), ACTOR_OK);
+    ck_assert_int_eq(actor_link_new(&node, link_config), ACTOR_OK);
+    actor_link_config_free(link_config);
     deadline_ns = NEVER;
-    told[0] = '\0';
-    answers = listed = 0;
-    is_about_b = false;
-    group_handle = (struct link_group){.ops = &noting, .group = "g"};
+    calls[0] = '\0';
+    further_packets = queued_packets = 0;
+    packet_reports_b = false;
+    group_handle = (struct link_group){.ops = &recorder, .group = "g"};
     ck_assert(link_add_group(node, &group_handle));
     opened.host_ops->up(opened.host);
-    actor_link_dispatch(node); // from now on all is watched
+    actor_link_dispatch(node); // the first iteration starts to poll the descriptors
 }
 
 static void tear_down(void)
@@ -217,26 +220,26 @@ static void tear_down(void)
     actor_link_free(node);
 }
 
-// The timer is ready before anything that comes after this.
-static void be_due(void)
+// Makes the timer expire now, and so before any input that the test adds afterwards.
+static void make_timer_due(void)
 {
     deadline_ns = clock_boottime_ns();
     link_schedule_requests(node, &group_handle);
 }
 
-// Until the timer has acted, or a thing that never ends has had its time.
-static void run_rounds(void)
+// Runs the loop until the timer has fired, for at most 1,000 iterations.
+static void run_until_timer_fires(void)
 {
-    for (int i = 0; i < 1000 && strchr(told, 't') == NULL; i++) {
+    for (int i = 0; i < 1000 && strchr(calls, 't') == NULL; i++) {
         actor_link_dispatch(node);
     }
 }
 
 static int packets_before_the_timer(void)
 {
-    const char *timer = strchr(told, 't');
+    const char *timer = strchr(calls, 't');
     ck_assert_ptr_nonnull(timer);
-    return (int)(timer - told);
+    return (int)(timer - calls);
 }
 
 // --- The tests -----------------------------------------------------------------------------------
@@ -244,132 +247,135 @@ static int packets_before_the_timer(void)
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("pump");
 
-TEST(a_packet_that_is_there_comes_before_the_timer)
+TEST(pending_packet_is_read_before_the_timer_fires)
 {
-    be_due();
+    make_timer_due();
     send_packet();
     actor_link_dispatch(node);
-    ck_assert_str_eq(told, "pt");
+    ck_assert_str_eq(calls, "pt");
 }
 
-TEST(all_packets_that_are_there_come_before_the_timer)
+TEST(all_pending_packets_are_read_before_the_timer_fires)
 {
-    enum { MANY = 9 }; // fewer than the kernel queues
-    be_due();
+    enum { MANY = 9 }; // few enough for the socket's queue
+    make_timer_due();
     for (int i = 0; i < MANY; i++) {
         send_packet();
     }
-    run_rounds();
-    ck_assert_str_eq(told, "pppppppppt");
+    run_until_timer_fires();
+    ck_assert_str_eq(calls, "pppppppppt");
 }
 
-TEST(a_packet_that_comes_meanwhile_comes_before_the_timer)
+TEST(packets_that_arrive_during_reading_also_precede_the_timer)
 {
-    answers = 3;
-    be_due();
+    further_packets = 3;
+    make_timer_due();
     send_packet();
-    run_rounds();
-    ck_assert_str_eq(told, "ppppt");
+    run_until_timer_fires();
+    ck_assert_str_eq(calls, "ppppt");
 }
 
-TEST(packets_of_a_thread_come_before_the_timer)
+TEST(packets_queued_by_a_thread_precede_the_timer)
 {
-    be_due();
-    listed = 2;
+    make_timer_due();
+    queued_packets = 2;
     uv_async_send(&wake);
-    run_rounds();
-    ck_assert_str_eq(told, "ppt");
+    run_until_timer_fires();
+    ck_assert_str_eq(calls, "ppt");
 }
 
-TEST(a_flood_does_not_keep_the_timer_from_acting)
+TEST(flood_of_packets_does_not_starve_the_timer)
 {
-    answers = 1000;
-    be_due();
+    further_packets = 1000;
+    make_timer_due();
     send_packet();
-    run_rounds();
+    run_until_timer_fires();
     ck_assert_int_ge(packets_before_the_timer(), 200);
     ck_assert_int_le(packets_before_the_timer(), 300);
 }
 
-// As after the process was stopped, and its threads too: one reads while the loop waits a moment.
-TEST(a_thread_gets_a_moment_before_a_late_timer)
+// A late timer suggests that the whole process was suspended, with the transport's threads. The
+// loop therefore waits briefly, so that a thread can deliver what has arrived meanwhile.
+TEST(late_timer_waits_briefly_for_the_packets_of_a_thread)
 {
     deadline_ns = clock_boottime_ns() - NS_PER_S;
     link_schedule_requests(node, &group_handle);
     actor_link_dispatch(node);
-    ck_assert_str_eq(told, "");
-    listed = 1;
+    ck_assert_str_eq(calls, "");
+    queued_packets = 1;
     uv_async_send(&wake);
-    run_rounds();
-    ck_assert_str_eq(told, "pt");
-    be_due();
+    run_until_timer_fires();
+    ck_assert_str_eq(calls, "pt");
+    make_timer_due();
     actor_link_dispatch(node);
-    ck_assert_str_eq(told, "ptt");
+    ck_assert_str_eq(calls, "ptt");
 }
 
-// As it is nearly always: in the same round, and the next one waits.
-TEST(the_timer_acts_at_once_when_nothing_is_there)
+// This is the usual case. The timer fires in the same iteration, and leaves no handle active that
+// would keep the next iteration from blocking.
+TEST(timer_fires_at_once_without_pending_input)
 {
-    be_due();
+    make_timer_due();
     actor_link_dispatch(node);
-    ck_assert_str_eq(told, "t");
+    ck_assert_str_eq(calls, "t");
     ck_assert(!uv_is_active((uv_handle_t *)&node->timer.after_reading));
     ck_assert(!uv_is_active((uv_handle_t *)&node->timer.stay_awake));
 }
 
-TEST(the_next_round_waits_after_what_was_there)
+TEST(loop_may_block_again_after_the_input_and_the_timer)
 {
-    be_due();
+    make_timer_due();
     send_packet();
-    run_rounds();
+    run_until_timer_fires();
     ck_assert(!uv_is_active((uv_handle_t *)&node->timer.after_reading));
     ck_assert(!uv_is_active((uv_handle_t *)&node->timer.stay_awake));
-    be_due();
-    run_rounds();
-    ck_assert_str_eq(told, "pt");
+    make_timer_due();
+    run_until_timer_fires();
+    ck_assert_str_eq(calls, "pt");
     actor_link_dispatch(node);
-    ck_assert_str_eq(told, "ptt");
+    ck_assert_str_eq(calls, "ptt");
 }
 
-// A packet may put it off.
-TEST(a_timer_that_is_no_longer_due_does_not_act)
+// The deadline is withdrawn after the timer has expired, as a packet might cause it to be.
+TEST(timer_does_not_fire_for_a_withdrawn_deadline)
 {
-    be_due();
+    make_timer_due();
     send_packet();
     deadline_ns = NEVER;
     actor_link_dispatch(node);
     actor_link_dispatch(node);
-    ck_assert_str_eq(told, "p");
+    ck_assert_str_eq(calls, "p");
 }
 
 // --- Peers ---------------------------------------------------------------------------------------
 
-// Five seconds after a link is up, whoever was not told of again is gone; the timer is libuv's.
-static void be_patient(void)
+// Five seconds after a reconnection, a peer that the transport has not reported again counts as
+// gone. This makes that libuv timer expire now.
+static void expire_presence_timeout(void)
 {
     uv_timer_start(&node->peers.timer, node->peers.timer.timer_cb, 0, 0);
 }
 
-TEST(who_was_told_of_in_time_is_not_given_up)
+TEST(pending_notification_is_read_before_the_presence_timeout)
 {
-    tell_of_b();
+    report_b_present();
     opened.host_ops->down(opened.host, "a cable");
     opened.host_ops->up(opened.host);
-    is_about_b = true;
+    packet_reports_b = true;
     send_packet();
-    be_patient();
+    expire_presence_timeout();
     actor_link_dispatch(node);
     actor_link_dispatch(node);
-    ck_assert_str_eq(told, "++");
+    ck_assert_str_eq(calls, "++");
     ck_assert(!uv_is_active((uv_handle_t *)&node->peers.timer));
 }
 
-TEST(who_was_not_told_of_is_given_up)
+TEST(peer_that_is_not_reported_again_is_gone_after_the_timeout)
 {
-    tell_of_b();
+    report_b_present();
     opened.host_ops->down(opened.host, "a cable");
     opened.host_ops->up(opened.host);
-    be_patient();
+    expire_presence_timeout();
     actor_link_dispatch(node);
-    ck_assert_str_eq(told, "+-");
+    ck_assert_str_eq(calls, "+-");
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Packets no longer than the transport takes: what cannot fit is refused with its sum before the
-// node takes part.
+// Tests that a node checks its configuration against the transport before it takes part. A name or
+// value whose beacon would exceed the transport's packet size is refused, and so are an unknown URL
+// option and an encoding that the build lacks.
+//
+// The fixture is a fake transport, "never", which does not connect. Its packets have 460 bytes,
+// less the length of the group's name.
 #include "asyncactor/actor.h"
 #include "asyncactor/transport.h"
 #include "harness/test.h"
@@ -8,7 +12,7 @@
 
 #include <string.h>
 
-// --- A transport that is never up ----------------------------------------------------------------
+// --- A transport that never connects -------------------------------------------------------------
 
 static struct actor_transport_config opened;
 static uv_timer_t only_handle;
@@ -59,12 +63,12 @@ static void never_close(struct actor_transport *transport, bool orderly)
     uv_close((uv_handle_t *)&only_handle, on_closed);
 }
 
-static size_t room; // beside the group's name
+static size_t packet_limit; // for the packet and the group's name together
 
 static size_t never_packet_max(const struct actor_transport *transport, const char *group)
 {
     (void)transport;
-    return room - strlen(group);
+    return packet_limit - strlen(group);
 }
 
 static struct actor_transport_ops never = {
@@ -78,7 +82,7 @@ static struct actor_transport_ops never = {
     .close = never_close,
 };
 
-// --- Tools ---------------------------------------------------------------------------------------
+// --- The fixture ---------------------------------------------------------------------------------
 
 static struct actor_link *node;
 static struct actor_config *config;
@@ -91,7 +95,7 @@ static void on_log(void *context, enum actor_log_level level, const char *line)
     snprintf(logged, sizeof logged, "%s", line);
 }
 
-// A link of this name, or why there is none.
+// Opens the link `node`. Returns NULL on success, and otherwise the error message.
 static const char *open_link(const char *name, const char *url)
 {
     static char why[512];
@@ -106,6 +110,7 @@ static const char *open_link(const char *name, const char *url)
     return error == ACTOR_OK ? NULL : why;
 }
 
+// Joins the default group with this value. Returns NULL if that is refused.
 static struct actor *join(const char *value)
 {
     struct actor *actor = NULL;
@@ -115,7 +120,7 @@ static struct actor *join(const char *value)
 
 static void setup(void)
 {
-    room = 460;
+    packet_limit = 460;
     config = actor_config_new();
     logged[0] = '\0';
     never.encoding = ACTOR_TRANSPORT_CBOR;
@@ -133,9 +138,10 @@ CASE("packet");
 
 #define NAME_OF_64 "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
-// A map of four with its keys and `ping` takes 28 bytes, five names of 64 two more each, which
-// leaves 453 - 358 = 95; a text's head is two of them.
-TEST(a_value_that_cannot_fit_is_refused_with_the_sum)
+// The group "default" allows 453 bytes. A beacon's map, keys and type take 28. The sender's name
+// and four names in the history take 66 each. That leaves 453 - 358 = 95 bytes for the value, of
+// which a text's header takes two.
+TEST(oversized_value_is_refused_with_the_needed_and_allowed_sizes)
 {
     char value[128] = "\"";
     memset(value + 1, 'x', 94);
@@ -153,7 +159,7 @@ TEST(a_value_that_cannot_fit_is_refused_with_the_sum)
     actor_link_free(node);
 }
 
-TEST(a_new_value_that_cannot_fit_leaves_the_old_one)
+TEST(oversized_new_value_is_refused_and_logged)
 {
     char value[128] = "\"";
     memset(value + 1, 'x', 110);
@@ -167,16 +173,16 @@ TEST(a_new_value_that_cannot_fit_leaves_the_old_one)
     actor_link_free(node);
 }
 
-TEST(a_name_that_cannot_fit_is_refused)
+TEST(name_that_is_too_long_for_a_packet_is_refused)
 {
-    room = 200;
+    packet_limit = 200;
     ck_assert_ptr_null(open_link(NAME_OF_64, "never://h"));
     ck_assert_ptr_null(join("1"));
     ck_assert_ptr_nonnull(strstr(actor_config_why(config), "shorten the name"));
     actor_link_free(node);
 }
 
-TEST(an_option_that_a_transport_has_not_is_refused)
+TEST(url_options_reach_the_transport_and_unknown_ones_are_refused)
 {
     ck_assert_ptr_null(open_link("a", "never://h?ttl=3&iface=eth0"));
     ck_assert_str_eq(opened.options[0].key, "ttl");
@@ -187,7 +193,7 @@ TEST(an_option_that_a_transport_has_not_is_refused)
                      "URL never: unknown option mtu; allowed: iface ttl hold");
 }
 
-TEST(an_encoding_that_a_build_has_not_is_refused)
+TEST(messagepack_transport_is_refused_only_in_a_build_without_messagepack)
 {
     never.encoding = ACTOR_TRANSPORT_MSGPACK;
     const char *why = open_link("a", "never://h");

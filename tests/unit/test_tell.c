@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Tests the words that programs of a group tell each other (S6). These reach the programs of other
-// nodes and nobody else, and never the engine. The transport is a fake one.
+// Tests application messages, which a program sends to the other programs of its group with
+// actor_tell() (S6), and the metadata that nodes exchange in the same `tell` packets (S7). The
+// rules are in doc/protocol/beacons.md. These packets travel on the group's second channel, "g/@".
+//
+// The fixture is the node a in the group g. Its fake transport keeps the last packet that was sent,
+// and the link is down until a test brings it up.
 #include "asyncactor/actor.h"
 #include "core/wire/codec.h"
 #include "fake.h"
@@ -11,12 +15,12 @@
 #include <stdio.h>
 #include <string.h>
 
-// --- A transport that keeps what it is given -----------------------------------------------------
+// --- A transport that keeps the last packet ------------------------------------------------------
 
 static char sent_to[80]; // the channel of the last packet
 static uint8_t sent[MESSAGE_MAX_BYTES];
-static size_t sent_len, room;
-static int join_result; // of the channel of views
+static size_t sent_len, packet_limit;
+static int join_result; // the result of joining a group's second channel
 
 static int keeping_join(struct actor_transport *transport, const char *group)
 {
@@ -28,7 +32,7 @@ static size_t keeping_packet_max(const struct actor_transport *transport, const 
 {
     (void)transport;
     (void)group;
-    return room;
+    return packet_limit;
 }
 
 static int keeping_send(struct actor_transport *transport, const char *group, const void *bytes,
@@ -51,37 +55,37 @@ static const struct actor_transport_ops keeping = {
     .close = fake_close,
 };
 
-// --- Tools ---------------------------------------------------------------------------------------
+// --- The fixture ---------------------------------------------------------------------------------
 
 static struct actor_link *node; // its name is "a"
 static struct actor *actor;     // in the group "g"
-static char heard[256];         // who told what, the last time
-static int heard_count;
+static char last_received[256]; // the last message, as "SENDER: PAYLOAD"
+static int received_count;
 
-static void on_told(void *context, struct actor *of, const char *who, const void *payload,
+static void on_told(void *context, struct actor *receiver, const char *who, const void *payload,
                     size_t len)
 {
-    ck_assert_ptr_eq(context, &heard);
-    ck_assert_ptr_eq(of, actor);
-    snprintf(heard, sizeof heard, "%s: %.*s", who, (int)len, (const char *)payload);
-    heard_count++;
+    ck_assert_ptr_eq(context, &last_received);
+    ck_assert_ptr_eq(receiver, actor);
+    snprintf(last_received, sizeof last_received, "%s: %.*s", who, (int)len, (const char *)payload);
+    received_count++;
 }
 
 static void set_up(void)
 {
-    struct actor_link_config *to = actor_link_config_new();
+    struct actor_link_config *link_config = actor_link_config_new();
     struct actor_config *config = actor_config_new();
     sent_len = 0;
-    room = MESSAGE_MAX_BYTES;
-    join_result = heard_count = 0;
-    heard[0] = sent_to[0] = '\0';
-    ck_assert_int_eq(actor_link_config_set_transport(to, &keeping), ACTOR_OK);
-    ck_assert_int_eq(actor_link_config_set_name(to, "a"), ACTOR_OK);
-    ck_assert_int_eq(actor_link_config_set_url(to, "keeping://h"), ACTOR_OK);
-    ck_assert_int_eq(actor_link_new(&node, to), ACTOR_OK);
-    actor_link_config_free(to);
+    packet_limit = MESSAGE_MAX_BYTES;
+    join_result = received_count = 0;
+    last_received[0] = sent_to[0] = '\0';
+    ck_assert_int_eq(actor_link_config_set_transport(link_config, &keeping), ACTOR_OK);
+    ck_assert_int_eq(actor_link_config_set_name(link_config, "a"), ACTOR_OK);
+    ck_assert_int_eq(actor_link_config_set_url(link_config, "keeping://h"), ACTOR_OK);
+    ck_assert_int_eq(actor_link_new(&node, link_config), ACTOR_OK);
+    actor_link_config_free(link_config);
     ck_assert_int_eq(actor_config_set_group(config, "g"), ACTOR_OK);
-    actor_config_set_told(config, on_told, &heard);
+    actor_config_set_told(config, on_told, &last_received);
     ck_assert_int_eq(actor_new(&actor, node, config, NULL, NULL), ACTOR_OK);
     actor_config_free(config);
 }
@@ -92,25 +96,25 @@ static void tear_down(void)
     actor_link_free(node);
 }
 
-static void come_up(void)
+static void bring_link_up(void)
 {
     opened.host_ops->up(opened.host);
 }
 
-static void hear_words(const char *channel, const char *who, uint64_t nonce, const char *words)
+static void receive_tell(const char *channel, const char *who, uint64_t nonce, const char *text)
 {
     struct message tell = {.type = MESSAGE_TELL, .nonce = nonce};
     uint8_t packet[MESSAGE_MAX_BYTES];
     tell.node = name_of(who);
-    tell.data = (const uint8_t *)words;
-    tell.data_len = strlen(words);
+    tell.data = (const uint8_t *)text;
+    tell.data_len = strlen(text);
     size_t len = codec_encode(&tell, packet, sizeof packet);
     opened.host_ops->message(opened.host, channel, packet, len);
 }
 
-static void hear(const char *channel, const char *who, uint64_t nonce)
+static void receive_hello(const char *channel, const char *who, uint64_t nonce)
 {
-    hear_words(channel, who, nonce, "hello");
+    receive_tell(channel, who, nonce, "hello");
 }
 
 static uint64_t dropped(enum drop drop)
@@ -123,11 +127,11 @@ static uint64_t dropped(enum drop drop)
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("tell");
 
-TEST(what_is_told_travels_beside_the_group)
+TEST(tell_is_sent_on_the_second_channel)
 {
     struct members_buffer members;
     struct message m;
-    come_up();
+    bring_link_up();
     ck_assert_int_eq(actor_tell(actor, "hello", 5), ACTOR_OK);
     ck_assert_str_eq(sent_to, "g/@");
     ck_assert_int_eq(codec_decode_view(sent, sent_len, &members, &m), DROP_NONE);
@@ -136,68 +140,68 @@ TEST(what_is_told_travels_beside_the_group)
     ck_assert_mem_eq(m.data, "hello", 5);
 }
 
-TEST(nothing_is_told_while_the_link_is_down)
+TEST(tell_fails_while_the_link_is_down)
 {
     ck_assert_int_eq(actor_tell(actor, "hello", 5), ACTOR_ESTATE);
-    come_up();
+    bring_link_up();
     opened.host_ops->down(opened.host, "for a test");
     sent_len = 0;
     ck_assert_int_eq(actor_tell(actor, "hello", 5), ACTOR_ESTATE);
     ck_assert_uint_eq(sent_len, 0);
 }
 
-TEST(another_node_is_heard)
+TEST(tell_from_another_node_reaches_only_its_own_group)
 {
-    come_up();
-    hear("g/@", "b", 7);
-    ck_assert_str_eq(heard, "b: hello");
-    hear("h/@", "b", 7);
-    ck_assert_int_eq(heard_count, 1);
+    bring_link_up();
+    receive_hello("g/@", "b", 7);
+    ck_assert_str_eq(last_received, "b: hello");
+    receive_hello("h/@", "b", 7);
+    ck_assert_int_eq(received_count, 1);
 }
 
-TEST(an_echo_is_not_heard_and_another_of_this_name_is_counted)
+TEST(tell_under_the_own_name_is_dropped_and_counted_unless_it_is_an_echo)
 {
-    come_up();
+    bring_link_up();
     ck_assert_int_eq(actor_tell(actor, "hello", 5), ACTOR_OK);
     opened.host_ops->message(opened.host, "g/@", sent, sent_len);
     ck_assert_uint_eq(dropped(DROP_OWN_NAME), 0);
-    hear("g/@", "a", 7);
+    receive_hello("g/@", "a", 7);
     ck_assert_uint_eq(dropped(DROP_OWN_NAME), 1);
-    ck_assert_int_eq(heard_count, 0);
+    ck_assert_int_eq(received_count, 0);
 }
 
-TEST(in_the_group_itself_a_tell_is_refused)
+TEST(tell_on_the_main_channel_is_dropped)
 {
-    come_up();
-    hear("g", "b", 7);
+    bring_link_up();
+    receive_hello("g", "b", 7);
     ck_assert_uint_eq(dropped(DROP_TYPE), 1);
-    ck_assert_int_eq(heard_count, 0);
+    ck_assert_int_eq(received_count, 0);
 }
 
-TEST(no_more_is_told_than_a_packet_takes)
+TEST(payload_is_limited_to_what_fits_in_a_packet)
 {
-    static const size_t rooms[] = {4096, 460, 60};
+    static const size_t limits[] = {4096, 460, 60};
     uint8_t payload[MESSAGE_MAX_BYTES] = {0};
-    come_up();
-    for (size_t i = 0; i < sizeof rooms / sizeof *rooms; i++) {
-        room = rooms[i];
+    bring_link_up();
+    for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
+        packet_limit = limits[i];
         size_t max = actor_tell_max(actor);
-        ck_assert_uint_ge(max + 60, room);
+        ck_assert_uint_ge(max + 60, packet_limit);
         ck_assert_int_eq(actor_tell(actor, payload, max), ACTOR_OK);
-        ck_assert_uint_le(sent_len, room);
-        ck_assert_uint_ge(sent_len + 4, room < 60 ? 0 : room - 10);
+        ck_assert_uint_le(sent_len, packet_limit);
+        ck_assert_uint_ge(sent_len + 4, packet_limit < 60 ? 0 : packet_limit - 10);
         ck_assert_int_eq(actor_tell(actor, payload, max + 1), ACTOR_EINVAL);
     }
-    room = 20;
+    packet_limit = 20;
     ck_assert_uint_eq(actor_tell_max(actor), 0);
 }
 
-TEST(where_there_is_no_channel_for_it_nothing_can_be_told)
+TEST(tell_is_unsupported_without_a_second_channel)
 {
     struct actor_config *config = actor_config_new();
     struct actor *other = NULL;
     join_result = -ENOSYS;
-    come_up();
+    bring_link_up();
     ck_assert_int_eq(actor_new(&other, node, config, NULL, NULL), ACTOR_OK);
     ck_assert_uint_eq(actor_tell_max(other), 0);
     ck_assert_int_eq(actor_tell(other, "hello", 5), ACTOR_EUNSUPPORTED);
@@ -205,10 +209,10 @@ TEST(where_there_is_no_channel_for_it_nothing_can_be_told)
     actor_config_free(config);
 }
 
-// --- What a node announces, where its transport tells nobody -------------------------------------
+// --- Metadata on a transport that cannot carry it otherwise --------------------------------------
 
-// The timer, which would come later.
-static void let_it_tell(void)
+// Asserts that the timer for sending the metadata is due within a second, and fires it now.
+static void fire_announcement_timer(void)
 {
     uv_timer_t *timer = &node->announcer.timer;
     ck_assert(uv_is_active((uv_handle_t *)timer));
@@ -218,7 +222,7 @@ static void let_it_tell(void)
     timer->timer_cb(timer);
 }
 
-static bool tells_about_itself(void)
+static bool sent_metadata(void)
 {
     struct members_buffer members;
     struct message m;
@@ -227,56 +231,56 @@ static bool tells_about_itself(void)
            memcmp(m.data, "about{\"incarnation\":", 20) == 0;
 }
 
-TEST(a_node_tells_three_times_what_it_announces)
+TEST(node_sends_its_metadata_three_times_after_connecting)
 {
-    actor_link_dispatch(node); // what is announced leaves in the next round
-    let_it_tell();             // while the link is down
+    actor_link_dispatch(node); // the metadata is prepared in the next iteration
+    fire_announcement_timer(); // the link is still down
     ck_assert_uint_eq(sent_len, 0);
-    come_up();
+    bring_link_up();
     for (int i = 0; i < 3; i++) {
-        let_it_tell();
-        ck_assert(tells_about_itself());
+        fire_announcement_timer();
+        ck_assert(sent_metadata());
     }
     ck_assert(!uv_is_active((uv_handle_t *)&node->announcer.timer));
 }
 
-TEST(a_node_tells_it_once_more_when_somebody_comes)
+TEST(node_sends_its_metadata_once_more_when_another_node_joins)
 {
     static const char init[] = "\xa2\x64node\x61"
                                "b\x61t\x64init";
-    come_up();
+    bring_link_up();
     for (int i = 0; i < 3; i++) {
-        let_it_tell();
+        fire_announcement_timer();
     }
     opened.host_ops->message(opened.host, "g", init, sizeof init - 1);
-    let_it_tell();
-    ck_assert(tells_about_itself());
+    fire_announcement_timer();
+    ck_assert(sent_metadata());
     opened.host_ops->message(opened.host, "g", init, sizeof init - 1);
     ck_assert(!uv_is_active((uv_handle_t *)&node->announcer.timer));
 }
 
-TEST(what_another_announces_is_known_and_nothing_for_programs)
+TEST(received_metadata_is_stored_and_not_delivered_as_a_message)
 {
     char about[64] = "";
-    come_up();
-    hear_words("g/@", "b", 7, "about{\"ip\":\"10.0.0.1\"}");
+    bring_link_up();
+    receive_tell("g/@", "b", 7, "about{\"ip\":\"10.0.0.1\"}");
     ck_assert_int_eq(actor_peer_about(node, "b", about, sizeof about), 17);
     ck_assert_str_eq(about, "{\"ip\":\"10.0.0.1\"}");
-    hear_words("g/@", "b", 7, "about nonsense");
-    hear_words("g/@", "a", 7, "about{}");
+    receive_tell("g/@", "b", 7, "about nonsense");
+    receive_tell("g/@", "a", 7, "about{}");
     ck_assert_int_eq(actor_peer_about(node, "b", about, sizeof about), 17);
     ck_assert_int_eq(actor_peer_about(node, "a", about, sizeof about), ACTOR_EINVAL);
-    ck_assert_int_eq(heard_count, 0);
+    ck_assert_int_eq(received_count, 0);
 }
 
-// Nobody would ever tell that one of them has gone.
-TEST(of_many_the_newest_are_known)
+// This transport never reports a node as gone, so old entries must make room for new ones.
+TEST(full_metadata_table_keeps_the_newest_4096_nodes)
 {
     char name[16], about[64];
-    come_up();
+    bring_link_up();
     for (int i = 0; i < 5000; i++) {
         snprintf(name, sizeof name, "n%d", i);
-        hear_words("g/@", name, 7, "about{}");
+        receive_tell("g/@", name, 7, "about{}");
     }
     ck_assert_int_eq(actor_peer_about(node, "n4999", about, sizeof about), 2);
     ck_assert_int_eq(actor_peer_about(node, "n904", about, sizeof about), 2);
