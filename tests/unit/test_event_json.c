@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Values from JSON and back, and events as JSON: the keys that programs rely on, in lines that any
-// reader of JSON takes.
+// Tests two conversions. A node's value is given as JSON, sent as CBOR, and shown as JSON again. An
+// event is written as one line of valid JSON, with the keys that programs rely on (doc/events.md).
 #include <jansson.h>
 #include <locale.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@ CASE("json");
 
 #define BYTES(text) text, sizeof(text) - 1
 
-// Values as people write them, as CBOR, and as they are shown.
+// Each row has a value as a user writes it, its CBOR encoding, and the JSON that is shown for it.
 static const struct {
     const char *json, *cbor;
     size_t len;
@@ -54,7 +54,7 @@ static const struct {
     {"[[[[[[[1]]]]]]]", BYTES("\x81\x81\x81\x81\x81\x81\x81\x01"), "[[[[[[[1]]]]]]]"},
 };
 
-TEST(a_value_is_written_as_cbor_and_shown_again, .loops = sizeof values / sizeof *values)
+TEST(json_value_is_converted_to_cbor_and_back, .loops = sizeof values / sizeof *values)
 {
     uint8_t cbor[VALUE_MAX_BYTES];
     size_t len = 0;
@@ -70,7 +70,7 @@ TEST(a_value_is_written_as_cbor_and_shown_again, .loops = sizeof values / sizeof
                      -1);
 }
 
-// Values that only other kinds of nodes write, and how they are shown.
+// Only other implementations, such as Python nodes, send these encodings.
 static const struct {
     const char *cbor;
     size_t len;
@@ -84,7 +84,7 @@ static const struct {
     {BYTES("\x82\x40\x40"), "[\"h''\",\"h''\"]"},
 };
 
-TEST(a_value_of_another_kind_of_node_is_shown, .loops = sizeof foreign / sizeof *foreign)
+TEST(value_from_another_implementation_is_shown_as_json, .loops = sizeof foreign / sizeof *foreign)
 {
     char shown[256];
     ck_assert_int_ge(cbor_json_decode((const uint8_t *)foreign[_i].cbor, foreign[_i].len,
@@ -94,21 +94,21 @@ TEST(a_value_of_another_kind_of_node_is_shown, .loops = sizeof foreign / sizeof 
 }
 
 static const struct {
-    const char *json, *word;
+    const char *json, *message_part;
 } refused[] = {
     {"", "must be JSON"},      {"nul", "must be JSON"},         {"1 2", "must be JSON"},
     {"1e999", "must be JSON"}, {"\"\xff\"", "must be JSON"},    {"{}", "an array of these"},
     {"[{}]", "an array of"},   {"[[[[[[[[1]]]]]]]]", "deeper"}, {"18446744073709551616", "JSON"},
 };
 
-TEST(what_is_no_value_is_refused_in_words, .loops = sizeof refused / sizeof *refused)
+TEST(invalid_value_is_refused_with_an_explanation, .loops = sizeof refused / sizeof *refused)
 {
     uint8_t cbor[VALUE_MAX_BYTES];
     size_t len;
     char why[256] = "";
     ck_assert_int_eq(json_value_to_cbor(refused[_i].json, cbor, sizeof cbor, &len, why, sizeof why),
                      -1);
-    ck_assert_msg(strstr(why, refused[_i].word) != NULL, "%s", why);
+    ck_assert_msg(strstr(why, refused[_i].message_part) != NULL, "%s", why);
 }
 
 TEST(a_value_that_does_not_fit_is_refused)
@@ -132,6 +132,7 @@ TEST(a_value_that_does_not_fit_is_refused)
 
 static const char *const names[] = {"b", "c\"\\"};
 
+// Returns an event with many fields set, whether or not they belong to its type.
 static struct actor_event make_event(enum actor_event_type type)
 {
     return (struct actor_event){
@@ -200,7 +201,7 @@ static const struct {
     {ACTOR_EVENT_RAW, HEAD("raw") ", \"message\": [1]}"},
 };
 
-TEST(an_event_has_its_keys, .loops = sizeof events / sizeof *events)
+TEST(event_json_has_exactly_the_keys_of_its_type, .loops = sizeof events / sizeof *events)
 {
     struct actor_event event = make_event(events[_i].type);
     char json[ACTOR_EVENT_JSON_MAX];
@@ -212,12 +213,12 @@ TEST(an_event_has_its_keys, .loops = sizeof events / sizeof *events)
     json_decref(parsed);
 }
 
-// Events without the parts that may be missing. Their truth values are those that the events above
-// do not have.
+// These events leave most fields unset, and `end` is how their JSON must end. They also cover the
+// types and the boolean values that the table above lacks.
 static const struct {
     struct actor_event event;
     const char *end;
-} bare[] = {
+} sparse_events[] = {
     {{.type = ACTOR_EVENT_SLOT},
      ", \"slot\": 0, \"leader\": null, \"ring\": [], \"full\": false, \"members\": 0}"},
     {{.type = ACTOR_EVENT_PING}, ", \"leader\": null, \"value\": null}"},
@@ -254,16 +255,17 @@ TEST(each_event_has_a_name)
     ck_assert_str_eq(actor_event_name((enum actor_event_type)(ACTOR_EVENT_BEACONS_BACK + 1)), "?");
 }
 
-TEST(what_an_event_has_not_is_null, .loops = sizeof bare / sizeof *bare)
+TEST(sparse_event_is_written_with_nulls_and_empty_lists,
+     .loops = sizeof sparse_events / sizeof *sparse_events)
 {
     char json[ACTOR_EVENT_JSON_MAX];
-    size_t len = (size_t)actor_event_json(&bare[_i].event, json, sizeof json);
-    ck_assert_uint_gt(len, strlen(bare[_i].end));
-    ck_assert_str_eq(json + len - strlen(bare[_i].end), bare[_i].end);
+    size_t len = (size_t)actor_event_json(&sparse_events[_i].event, json, sizeof json);
+    ck_assert_uint_gt(len, strlen(sparse_events[_i].end));
+    ck_assert_str_eq(json + len - strlen(sparse_events[_i].end), sparse_events[_i].end);
 }
 
-// Each character becomes six.
-TEST(a_long_reason_is_not_lost)
+// JSON needs six bytes for each of these control characters.
+TEST(long_reason_of_escaped_characters_is_written_in_full)
 {
     char reason[512] = "", json[ACTOR_EVENT_JSON_MAX];
     struct actor_event event = make_event(ACTOR_EVENT_LINK_DOWN);
@@ -283,7 +285,8 @@ TEST(an_event_that_does_not_fit_is_refused)
     ck_assert_int_eq(actor_event_json(&event, json, len + 1), (int)len);
 }
 
-// Two rings as long as a packet, of names that are all escapes.
+// The event has two lists of as many names as a packet can hold, and each character needs an
+// escape.
 TEST(the_longest_event_fits)
 {
     char name[65] = "", json[ACTOR_EVENT_JSON_MAX];
@@ -299,13 +302,13 @@ TEST(the_longest_event_fits)
 }
 
 #ifdef __GLIBC__ // musl writes a point in every locale
-// As they do in Germany, where "1,5" is a number. The locale is made for the test.
+// German writes 1.5 as "1,5". The test compiles that locale itself.
 TEST(numbers_have_a_point_in_every_locale)
 {
     char directory[] = "/tmp/locale-XXXXXX", command[200], json[ACTOR_EVENT_JSON_MAX], text[40];
     ck_assert_ptr_nonnull(mkdtemp(directory));
     snprintf(command, sizeof command, "localedef -i de_DE -f UTF-8 %s/de_DE.UTF-8 2>&1", directory);
-    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): of this test's own words
+    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): the test builds this command
     setenv("LOCPATH", directory, 1);
     ck_assert_ptr_nonnull(setlocale(LC_ALL, "de_DE.UTF-8"));
     snprintf(text, sizeof text, "%.1f", 1.5);
@@ -322,6 +325,6 @@ TEST(numbers_have_a_point_in_every_locale)
     ck_assert_str_eq(decimal_short(1.5e-7, 3).text, "1.5e-07");
     ck_assert_str_eq(decimal_short(10, 3).text, "10");
     snprintf(command, sizeof command, "rm -r %s", directory);
-    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): of this test's own words
+    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): the test builds this command
 }
 #endif

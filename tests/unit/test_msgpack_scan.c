@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Where an item of MessagePack ends: each form, cut off at each byte, nested, lying about its size.
+// Tests msgpack_scan(), which finds the end of a MessagePack item in a stream without decoding it.
+// The tests cover each format, truncation at each byte, nesting, and headers that claim huge sizes.
+// For an incomplete item, the scanner reports the least size that the item can have.
 
 #include "base/format/msgpack_scan.h"
 #include "harness/test.h"
@@ -14,7 +16,7 @@ struct bytes {
     size_t len;
 };
 
-// Scans a copy with nothing behind it, so that a sanitizer sees each step too far.
+// Scans a copy of the exact size, so that a sanitizer catches a read beyond the end.
 static enum msgpack_scan_result scan(const uint8_t *bytes, size_t len, unsigned depth_max,
                                      size_t *size)
 {
@@ -27,7 +29,8 @@ static enum msgpack_scan_result scan(const uint8_t *bytes, size_t len, unsigned 
     return found;
 }
 
-// Expects a whole item, with or without bytes behind it; and a part of one when bytes are missing.
+// Asserts that the bytes are one complete item, with or without further bytes behind it, and that
+// each shorter prefix is incomplete.
 static void expect_item(const uint8_t *bytes, size_t len)
 {
     uint8_t more[2 * ITEM_MAX];
@@ -52,7 +55,7 @@ static void expect_item(const uint8_t *bytes, size_t len)
 FIXTURE(.timeout_s = 60);
 CASE("scan");
 
-TEST(finds_the_end_of_numbers)
+TEST(scan_finds_the_end_of_numbers_booleans_and_nil)
 {
     EXPECT_ITEM(0x00);
     EXPECT_ITEM(0x7f);
@@ -61,8 +64,8 @@ TEST(finds_the_end_of_numbers)
     EXPECT_ITEM(0xc0); // nil
     EXPECT_ITEM(0xc2); // false
     EXPECT_ITEM(0xc3); // true
-    for (int signs = 0; signs < 2; signs++) {
-        uint8_t first = signs ? 0xd0 : 0xcc;
+    for (int is_signed = 0; is_signed < 2; is_signed++) {
+        uint8_t first = is_signed ? 0xd0 : 0xcc;
         expect_item((uint8_t[3]){first}, 2);
         expect_item((uint8_t[3]){first + 1}, 3);
         expect_item((uint8_t[5]){first + 2}, 5);
@@ -72,7 +75,7 @@ TEST(finds_the_end_of_numbers)
     expect_item((uint8_t[9]){0xcb}, 9);
 }
 
-TEST(finds_the_end_of_bytes_and_text)
+TEST(scan_finds_the_end_of_bytes_text_and_extensions)
 {
     EXPECT_ITEM(0xa0);
     expect_item((uint8_t[32]){0xbf}, 32);
@@ -92,7 +95,7 @@ TEST(finds_the_end_of_bytes_and_text)
     }
 }
 
-TEST(finds_the_end_of_arrays_and_maps)
+TEST(scan_finds_the_end_of_arrays_and_maps)
 {
     EXPECT_ITEM(0x90);
     EXPECT_ITEM(0x80);
@@ -107,19 +110,19 @@ TEST(finds_the_end_of_arrays_and_maps)
     EXPECT_ITEM(0x93, 0x91, 0x91, 0x01, 0x80, 0x92, 0x90, 0x02);
 }
 
-TEST(stops_at_a_depth)
+TEST(nesting_beyond_the_given_depth_is_invalid)
 {
     size_t size;
     ck_assert_int_eq(SCAN(0, &size, 0x91, 1), MSGPACK_INVALID);
     ck_assert_int_eq(SCAN(1, &size, 0x91, 1), MSGPACK_COMPLETE);
     ck_assert_int_eq(SCAN(1, &size, 0x91, 0x90), MSGPACK_COMPLETE);
-    ck_assert_int_eq(SCAN(1, &size, 0x91, 0x91), MSGPACK_INVALID); // though cut off
+    ck_assert_int_eq(SCAN(1, &size, 0x91, 0x91), MSGPACK_INVALID); // even though it is incomplete
     ck_assert_int_eq(SCAN(1, &size, 0x81, 1, 0x91), MSGPACK_INVALID);
     ck_assert_int_eq(SCAN(2, &size, 0x92, 0x91, 1, 0x91, 1), MSGPACK_COMPLETE);
     ck_assert_int_eq(SCAN(2, &size, 0x92, 0x91, 1, 0x91, 0x91, 1), MSGPACK_INVALID);
 }
 
-TEST(stops_at_the_deepest_that_there_is)
+TEST(nesting_is_valid_up_to_the_maximum_depth)
 {
     uint8_t nested[MSGPACK_DEPTH_MAX + 2];
     size_t size;
@@ -130,7 +133,7 @@ TEST(stops_at_the_deepest_that_there_is)
     ck_assert_int_eq(scan(nested, sizeof nested, MSGPACK_DEPTH_MAX, &size), MSGPACK_INVALID);
 }
 
-TEST(refuses_the_byte_that_means_nothing)
+TEST(reserved_byte_c1_is_invalid)
 {
     size_t size;
     ck_assert_int_eq(SCAN(DEPTH, &size, 0xc1), MSGPACK_INVALID);
@@ -142,8 +145,8 @@ static size_t saturated(uint64_t size)
     return size < SIZE_MAX ? (size_t)size : SIZE_MAX;
 }
 
-// Known at once, so that nobody waits for it.
-TEST(tells_how_much_a_header_promises)
+// The header alone gives the size, so a reader can refuse a huge item without waiting for it.
+TEST(incomplete_item_reports_its_minimum_size)
 {
     size_t size;
     ck_assert_int_eq(SCAN(DEPTH, &size, 0xdd, 0xff, 0xff, 0xff, 0xff), MSGPACK_INCOMPLETE);
@@ -158,37 +161,37 @@ TEST(tells_how_much_a_header_promises)
     ck_assert_uint_eq(size, 1 + 3 + 2);
 }
 
-static void draw_bytes(struct bytes *drawn)
+static void fill_with_random_bytes(struct bytes *input)
 {
     static uint64_t state = 1;
-    for (size_t i = 0; i < sizeof drawn->bytes; i++) {
+    for (size_t i = 0; i < sizeof input->bytes; i++) {
         state = state * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-        // Half of them heads, so that there is something to nest.
+        // Half of the bytes are biased towards the headers of arrays and maps, so that items nest.
         uint8_t byte = (uint8_t)(state >> 56);
-        drawn->bytes[i] = state >> 40 & 1 ? byte : 0x80 | (byte & 0x5f);
+        input->bytes[i] = state >> 40 & 1 ? byte : 0x80 | (byte & 0x5f);
     }
-    drawn->len = state >> 32 & 127;
+    input->len = state >> 32 & 127;
 }
 
-TEST(is_right_about_anything)
+TEST(scan_of_random_bytes_gives_consistent_results)
 {
-    int whole = 0;
+    int complete_count = 0;
     for (int i = 0; i < 10000; i++) {
-        struct bytes drawn;
+        struct bytes input;
         size_t size;
-        draw_bytes(&drawn);
-        switch (scan(drawn.bytes, drawn.len, DEPTH, &size)) {
+        fill_with_random_bytes(&input);
+        switch (scan(input.bytes, input.len, DEPTH, &size)) {
         case MSGPACK_COMPLETE:
-            ck_assert_uint_le(size, drawn.len);
-            expect_item(drawn.bytes, size);
-            whole++;
+            ck_assert_uint_le(size, input.len);
+            expect_item(input.bytes, size);
+            complete_count++;
             break;
         case MSGPACK_INCOMPLETE:
-            ck_assert_uint_gt(size, drawn.len);
+            ck_assert_uint_gt(size, input.len);
             break;
         case MSGPACK_INVALID:
             break;
         }
     }
-    ck_assert_int_gt(whole, 1000);
+    ck_assert_int_gt(complete_count, 1000);
 }

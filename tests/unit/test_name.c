@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Names: what is allowed, and the order and the hash on which all nodes must agree (P1, E1).
+// Tests node names: which are valid, how they sort, and how they are hashed. All nodes must agree
+// on the order, which breaks ties between beacons (P1), and on the hash, which decides the next
+// node to enter the ring (E1). The rules are in doc/protocol/beacons.md.
 #include <string.h>
 
 #include "core/base/name.h"
@@ -9,8 +11,8 @@
 
 CASE("name");
 
-// The ends of what each length can hold, and both sides of the surrogates.
-static const char *const good[] = {
+// These include characters at the limits of each UTF-8 length, and on both sides of the surrogates.
+static const char *const valid_names[] = {
     " ",
     "~",
     "gw-03.example",
@@ -26,15 +28,15 @@ static const char *const good[] = {
     "a\xc3\xa4\xe2\x82\xac\xf0\x9f\x98\x80z",
 };
 
-TEST(what_is_allowed_is_a_name, .loops = COUNT(good))
+TEST(printable_utf8_is_a_valid_name, .loops = COUNT(valid_names))
 {
-    ck_assert(name_is_valid(name_of(good[_i])));
+    ck_assert(name_is_valid(name_of(valid_names[_i])));
 }
 
 static const struct {
     const char *text;
-    bool utf8; // it is only a name that it cannot be
-} bad[] = {
+    bool utf8; // the text is valid UTF-8, although it is not a valid name
+} invalid_names[] = {
     {"", true},
     {"a/b", true},
     {"+", true},
@@ -67,11 +69,11 @@ static const struct {
     {"a\xc3\xa4\xa4", false},
 };
 
-TEST(what_is_not_allowed_is_no_name, .loops = COUNT(bad))
+TEST(empty_text_forbidden_characters_and_invalid_utf8_are_refused, .loops = COUNT(invalid_names))
 {
-    struct name name = name_of(bad[_i].text);
+    struct name name = name_of(invalid_names[_i].text);
     ck_assert(!name_is_valid(name));
-    ck_assert_int_eq(utf8_is_valid(name.text, name.len), bad[_i].utf8);
+    ck_assert_int_eq(utf8_is_valid(name.text, name.len), invalid_names[_i].utf8);
 }
 
 TEST(a_name_has_1_to_64_bytes)
@@ -84,14 +86,14 @@ TEST(a_name_has_1_to_64_bytes)
     ck_assert(!name_is_valid((struct name){text, NAME_MAX_BYTES + 1}));
 }
 
-TEST(a_nul_is_a_control_character)
+TEST(nul_is_valid_utf8_but_is_refused_in_a_name)
 {
     ck_assert(!name_is_valid((struct name){"a\0b", 3}));
     ck_assert(utf8_is_valid("a\0b", 3));
 }
 
-// A character that the name's length cuts in two, though its rest stands in memory.
-TEST(a_name_ends_where_its_length_says)
+// A length of 2 cuts the two-byte character in half, although its second byte follows in memory.
+TEST(validation_reads_only_the_given_length)
 {
     ck_assert(name_is_valid((struct name){"a\xc3\xa4", 3}));
     ck_assert(!name_is_valid((struct name){"a\xc3\xa4", 2}));
@@ -103,27 +105,27 @@ static int sign(int number)
     return (number > 0) - (number < 0);
 }
 
-// Ascending: by unsigned bytes, and what is shorter first.
+// These are in ascending order: bytes compare as unsigned, and a prefix sorts first.
 static const char *const ordered[] = {"", "A", "a", "a\x01", "a-10", "a-9", "b", "\xc3\xa4"};
 
 TEST(p1_names_sort_bytewise, .loops = COUNT(ordered))
 {
     for (int i = 0; i < (int)COUNT(ordered); i++) {
-        // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): it takes _i to be out of bounds
+        // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): _i is always within bounds
         struct name a = name_of(ordered[_i]), b = name_of(ordered[i]);
         ck_assert_int_eq(sign(name_compare(a, b)), sign(_i - i));
         ck_assert_int_eq(name_equal(a, b), _i == i);
     }
 }
 
-TEST(a_name_is_its_bytes_wherever_they_stand)
+TEST(comparison_reads_only_the_given_length)
 {
     char text[] = "gw-01";
     ck_assert(name_equal((struct name){text, 4}, (struct name){"gw-02", 4}));
     ck_assert_int_eq(name_compare((struct name){text, 4}, (struct name){"gw-02", 4}), 0);
 }
 
-TEST(no_node_is_none_and_no_other_is)
+TEST(name_none_equals_only_the_empty_name)
 {
     ck_assert(name_is_none(NAME_NONE));
     ck_assert(name_is_none(name_of("")));
@@ -133,8 +135,9 @@ TEST(no_node_is_none_and_no_other_is)
     ck_assert_int_lt(name_compare(NAME_NONE, name_of("a")), 0);
 }
 
-// Worked out from the definitions of the two functions, apart from this code: another hash would
-// expect another newcomer than the rest of the group.
+// These hashes were computed independently, from the definitions of FNV-1a and MurmurHash3's
+// finalizer. A node with another hash would disagree with its group about which node enters the
+// ring.
 static const struct {
     const char *text;
     uint64_t hash;
@@ -144,7 +147,7 @@ static const struct {
     {"\xc3\xa4", UINT64_C(0xd496e8b7a31c2b2e)},
 };
 
-TEST(e1_all_nodes_have_the_same_hash, .loops = COUNT(hashes))
+TEST(e1_name_hash_matches_the_reference_values, .loops = COUNT(hashes))
 {
     ck_assert_uint_eq(name_hash(name_of(hashes[_i].text)), hashes[_i].hash);
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Packets as MessagePack: what Python nodes sent over Serf is understood, what we send is what they
-// read, and whatever breaks a rule is refused for the reason for which it is in CBOR.
+// Tests the conversion between CBOR, which the codec uses, and MessagePack, which travels on Serf.
+// Packets from Python nodes must be understood, actord's packets must have the form that Python
+// nodes read, and an invalid packet must be rejected for the same reason as in CBOR (rule M2 in
+// doc/protocol/beacons.md).
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +15,7 @@
 static enum drop decode(const uint8_t *bytes, size_t len, struct message *m)
 {
     static uint8_t cbor[TRANSCODE_CBOR_MAX];
-    // In memory of its own, for the address sanitizer.
+    // A block of the exact size lets the address sanitizer catch a read beyond the end.
     uint8_t *copy = malloc(len > 0 ? len : 1);
     memcpy(copy, bytes, len);
     enum drop drop = transcode_to_cbor(copy, len, cbor, &len);
@@ -27,8 +29,7 @@ static size_t encode(const struct message *m, uint8_t *packet, size_t size)
     return transcode_from_cbor(cbor, codec_encode(m, cbor, sizeof cbor), packet, size);
 }
 
-// --- What Python nodes of asyncactor 0.24 sent, as Serf agents passed it on ---------------------
-// -----------------------------
+// --- Packets recorded on Serf from Python nodes of asyncactor 0.24 ------------------------------
 
 CASE("translate");
 
@@ -48,7 +49,7 @@ static const struct {
     {BYTES(PYTHON_INIT)}, {BYTES(PYTHON_VERS)}, {BYTES(PYTHON_PING)}, {BYTES(PYTHON_HIST)}};
 enum { RECORDED = sizeof recorded / sizeof *recorded };
 
-TEST(what_python_nodes_said_is_understood)
+TEST(recorded_python_packets_are_decoded_into_their_fields)
 {
     struct message m;
     ck_assert_int_eq(decode(BYTES(PYTHON_INIT), &m), DROP_NONE);
@@ -65,7 +66,7 @@ TEST(what_python_nodes_said_is_understood)
     ck_assert(name_equal(m.history.names[1], name_of("a")));
 }
 
-TEST(what_is_cut_short_is_refused, .loops = RECORDED)
+TEST(truncated_packet_is_rejected, .loops = RECORDED)
 {
     struct message m;
     for (size_t len = 0; len < recorded[_i].len; len++) {
@@ -73,8 +74,7 @@ TEST(what_is_cut_short_is_refused, .loops = RECORDED)
     }
 }
 
-// M2: a byte that is changed leads to a refusal, or to a message that could have been sent.
-TEST(any_byte_changed_does_no_harm, .loops = RECORDED)
+TEST(packet_with_a_changed_byte_is_rejected_or_still_valid, .loops = RECORDED)
 {
     struct message m, again;
     uint8_t packet[MESSAGE_MAX_BYTES], changed[128];
@@ -92,21 +92,21 @@ TEST(any_byte_changed_does_no_harm, .loops = RECORDED)
     }
 }
 
-// --- What we send --------------------------------------------------------------------------------
+// --- Packets that actord sends -------------------------------------------------------------------
 
-// The keys are in the order of M1, which Python nodes do not mind; the rest is as they write it.
+// The keys are in the order of rule M1, which Python nodes accept. All else is as they write it.
 TEST(a_beacon_is_written_as_messagepack)
 {
-    static const char want[] =
+    static const char expected[] =
         "\x84\xa4node\xa1\x62\xa5value\x2a\xa7history\x92\xa1\x62\xa1\x61\xa1t\xa4ping";
     const struct message m = {.type = MESSAGE_PING,
                               .node = name_of("b"),
                               .value = {(const uint8_t *)"\x18\x2a", 2},
                               .history = {2, {name_of("b"), name_of("a")}}};
     uint8_t packet[64];
-    ck_assert_uint_eq(encode(&m, packet, sizeof packet), sizeof want - 1);
-    ck_assert_mem_eq(packet, want, sizeof want - 1);
-    for (size_t size = 0; size < sizeof want - 1; size++) {
+    ck_assert_uint_eq(encode(&m, packet, sizeof packet), sizeof expected - 1);
+    ck_assert_mem_eq(packet, expected, sizeof expected - 1);
+    for (size_t size = 0; size < sizeof expected - 1; size++) {
         ck_assert_uint_eq(encode(&m, packet, size), 0);
     }
 }
@@ -144,7 +144,7 @@ static const struct {
     {BYTES("\x84\x01\x82\x61x\xf4\x80\x40")},
 };
 
-TEST(a_value_stays_what_it_is, .loops = sizeof values / sizeof *values)
+TEST(value_survives_a_round_trip_through_messagepack, .loops = sizeof values / sizeof *values)
 {
     const struct message m = {.type = MESSAGE_HIST,
                               .value = {values[_i].cbor, values[_i].len},
@@ -157,7 +157,7 @@ TEST(a_value_stays_what_it_is, .loops = sizeof values / sizeof *values)
     ck_assert_mem_eq(again.value.cbor, m.value.cbor, m.value.len);
 }
 
-TEST(a_number_below_what_messagepack_has_is_not_written)
+TEST(integer_below_the_range_of_messagepack_is_not_encoded)
 {
     const struct message m = {.type = MESSAGE_HIST,
                               .value = {(const uint8_t *)"\x3b\x80\x00\x00\x00\x00\x00\x00\x00", 9},
@@ -166,7 +166,7 @@ TEST(a_number_below_what_messagepack_has_is_not_written)
     ck_assert_uint_eq(encode(&m, packet, sizeof packet), 0);
 }
 
-// --- What is refused ----------------------------------------------------------------------------
+// --- Invalid packets ----------------------------------------------------------------------------
 
 #define HIST(value) "\x83\xa1t\xa4hist\xa5value" value "\xa7history\x91\xa1\x61"
 
@@ -182,7 +182,7 @@ static const struct {
     {BYTES("\xdd\xff\xff\xff\xff"), DROP_MALFORMED}, // 4 billion items
     {BYTES("\xdf\xff\xff\xff\xff"), DROP_MALFORMED},
     {BYTES("\xdb\xff\xff\xff\xff"), DROP_MALFORMED},
-    {BYTES(HIST("\xd4\x01\x01")), DROP_ENCODING}, // a type of somebody's own
+    {BYTES(HIST("\xd4\x01\x01")), DROP_ENCODING}, // an extension type
     {BYTES(HIST("\xa1\xff")), DROP_ENCODING},     // not UTF-8
     {BYTES(HIST("\xcb\x7f\xf8\0\0\0\0\0\0")), DROP_VALUE},
     {BYTES(HIST("\x80")), DROP_VALUE},
@@ -191,26 +191,26 @@ static const struct {
     {BYTES("\x82\xa1t\xa4init\xa1t\xa4init"), DROP_KEY},
 };
 
-TEST(what_breaks_a_rule_is_refused_for_it, .loops = sizeof refused / sizeof *refused)
+TEST(invalid_packet_is_rejected_with_the_right_reason, .loops = sizeof refused / sizeof *refused)
 {
     struct message m;
     ck_assert_int_eq(decode(refused[_i].bytes, refused[_i].len, &m), refused[_i].reason);
 }
 
-TEST(more_than_4_KiB_are_refused)
+TEST(packet_above_4_KiB_is_rejected_as_too_long)
 {
-    static const uint8_t nothing[MESSAGE_MAX_BYTES + 1];
+    static const uint8_t zeros[MESSAGE_MAX_BYTES + 1];
     struct message m;
-    ck_assert_int_eq(decode(nothing, sizeof nothing - 1, &m), DROP_TRAILING);
-    ck_assert_int_eq(decode(nothing, sizeof nothing, &m), DROP_TOO_LONG);
+    ck_assert_int_eq(decode(zeros, sizeof zeros - 1, &m), DROP_TRAILING);
+    ck_assert_int_eq(decode(zeros, sizeof zeros, &m), DROP_TOO_LONG);
 }
 
-// Everything is a byte longer in CBOR at most.
-TEST(the_longest_packet_has_room_as_cbor)
+// An item grows by at most one byte in CBOR, so an array of one-byte items is the worst case.
+TEST(longest_packet_fits_in_the_cbor_buffer)
 {
     static uint8_t packet[MESSAGE_MAX_BYTES] = "\xdc\x0f\xfd", cbor[TRANSCODE_CBOR_MAX];
     size_t len = 0;
-    memset(packet + 3, 0x7f, sizeof packet - 3); // 24 to 127 take two bytes there
+    memset(packet + 3, 0x7f, sizeof packet - 3); // the numbers 24 to 127 take two bytes in CBOR
     ck_assert_int_eq(transcode_to_cbor(packet, sizeof packet, cbor, &len), DROP_NONE);
     ck_assert_uint_eq(len, 3 + 2 * (sizeof packet - 3));
 }

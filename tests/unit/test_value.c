@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Values: the total order of P1, over all kinds and all encodings.
+// Tests the comparison of values. A value is the CBOR item in a beacon that breaks ties when two
+// beacons collide (rule P1 in doc/protocol/beacons.md). All nodes must pick the same winner, so the
+// order must be total, and must not depend on how a value is encoded. Values are written here as
+// CBOR in hexadecimal.
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +38,8 @@ static int sign(int number)
     return (number > 0) - (number < 0);
 }
 
-// Ascending; what stands in one line is the same value.
+// The rows are in ascending order. The entries of one row are different encodings of the same
+// value.
 static const char *const ordered[][ENCODINGS_MAX] = {
     {"f6", ""},                                                 // null
     {"f4"},                                                     // false
@@ -52,10 +56,10 @@ static const char *const ordered[][ENCODINGS_MAX] = {
     {"f98001"},                                                                           // -2^-24
     {"00", "1800", "190000", "1b0000000000000000", "f90000", "f98000", "fa80000000"},     // 0
     {"f90001", "fa33800000", "fb3e70000000000000"}, // 2^-24, the least half float
-    {"f903ff"},                                     // the greatest half without a lead
+    {"f903ff"},                                     // the greatest subnormal half float
     {"f90400", "fa38800000"},                       // 2^-14
     {"fb3fb999999999999a"},                         // 0.1
-    {"fa3dcccccd"},                                 // 0.1 as a single, a little more
+    {"fa3dcccccd"},                                 // 0.1 as a single float, which is slightly more
     {"01", "1801", "f93c00", "fa3f800000", "fb3ff0000000000000"}, // 1
     {"f93e00", "fa3fc00000"},                                     // 1.5
     {"17", "1817"},                                               // 23
@@ -100,35 +104,38 @@ static const char *const ordered[][ENCODINGS_MAX] = {
     {"8281810101"},                   // [[[1]], 1]
     {"8181818181818100"},             // 0 in seven arrays
     {"8181818181818101"},             // 1 in seven arrays
-    {"828181818181810100"},           // [that, 0]
-    {"828181818181810101"},           // [that, 1]
+    {"828181818181810100"},           // [1 in six arrays, 0]
+    {"828181818181810101"},           // [1 in six arrays, 1]
 };
 
-static void compare_lines(int line, const struct bytes *a, int other)
+// Asserts that `a`, a value from the row `row`, compares correctly with each entry of the row
+// `other`.
+static void expect_order_of_rows(int row, const struct bytes *a, int other)
 {
     for (int i = 0; i < ENCODINGS_MAX && ordered[other][i] != NULL; i++) {
         struct bytes b = from_hex(ordered[other][i]);
-        // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): it takes line for out of bounds
-        ck_assert_msg(sign(compare_bytes(a, &b)) == sign(line - other), "%s, %s", ordered[line][0],
+        // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): `row` is always within bounds
+        ck_assert_msg(sign(compare_bytes(a, &b)) == sign(row - other), "%s, %s", ordered[row][0],
                       ordered[other][i]);
     }
 }
 
 CASE("value");
 
-// Every pair in both directions: so it is total, transitive and the same from either side.
-TEST(p1_values_are_in_one_order_whatever_their_encoding, .loops = COUNT(ordered))
+// Comparing every pair in both directions shows that the order is total, transitive and
+// antisymmetric.
+TEST(p1_values_have_a_total_order_that_ignores_their_encoding, .loops = COUNT(ordered))
 {
     for (int i = 0; i < ENCODINGS_MAX && ordered[_i][i] != NULL; i++) {
         struct bytes a = from_hex(ordered[_i][i]);
         for (int other = 0; other < (int)COUNT(ordered); other++) {
-            compare_lines(_i, &a, other);
+            expect_order_of_rows(_i, &a, other);
         }
     }
 }
 
-// The first line of the order is null, no other is.
-TEST(null_alone_is_not_ready, .loops = COUNT(ordered))
+// Only the first row of the table is null.
+TEST(value_is_null_only_for_null_or_an_empty_encoding, .loops = COUNT(ordered))
 {
     for (int i = 0; i < ENCODINGS_MAX && ordered[_i][i] != NULL; i++) {
         struct bytes value = from_hex(ordered[_i][i]);
@@ -136,7 +143,7 @@ TEST(null_alone_is_not_ready, .loops = COUNT(ordered))
     }
 }
 
-TEST(no_value_at_all_is_null)
+TEST(missing_value_is_null_and_ranks_below_a_number)
 {
     const struct value one = {(const uint8_t *)"\x01", 1};
     ck_assert(value_is_null(VALUE_NULL));
@@ -145,7 +152,7 @@ TEST(no_value_at_all_is_null)
     ck_assert_int_gt(value_compare(one, VALUE_NULL), 0);
 }
 
-TEST(a_value_may_have_256_bytes)
+TEST(longest_values_are_compared_to_their_last_byte)
 {
     struct bytes a = {VALUE_MAX_BYTES, {0x58, VALUE_MAX_BYTES - 2}}, b = a;
     b.at[VALUE_MAX_BYTES - 1] = 1;
@@ -153,8 +160,8 @@ TEST(a_value_may_have_256_bytes)
     ck_assert_int_lt(compare_bytes(&a, &b), 0);
 }
 
-// Encodings that no codec lets through: cut off, of a length that is not there, reserved, a tag, a
-// map.
+// The codec rejects these encodings: truncated items, lengths beyond the data, reserved bytes, a
+// map and a tag.
 static const char *const unreadable[] = {
     "18",
     "19ff",
@@ -172,8 +179,8 @@ static const char *const unreadable[] = {
     "c101",
 };
 
-// Arrays that end too soon, or are nested without end.
-static const char *const broken[] = {
+// These arrays are truncated or nested too deeply.
+static const char *const broken_arrays[] = {
     "81",
     "8200",
     "9bffffffffffffffff",
@@ -182,8 +189,9 @@ static const char *const broken[] = {
     "82818181818181818100",
 };
 
-// Compares in a block of exactly its size, so that a sanitizer sees a byte too many.
-static void compare_alone(const struct bytes *a, const struct bytes *b)
+// Asserts that `a` equals itself, and that swapping `a` and `b` reverses the result. `a` is copied
+// to a block of its exact size, so that a sanitizer catches a read beyond the end.
+static void expect_consistent_order(const struct bytes *a, const struct bytes *b)
 {
     uint8_t *block = malloc(a->len);
     struct value value = {block, a->len}, other = {b->at, b->len};
@@ -193,20 +201,20 @@ static void compare_alone(const struct bytes *a, const struct bytes *b)
     free(block);
 }
 
-TEST(what_cannot_be_read_is_null, .loops = COUNT(unreadable))
+TEST(unreadable_value_counts_as_null, .loops = COUNT(unreadable))
 {
     struct bytes value = from_hex(unreadable[_i]), null = from_hex("f6");
-    compare_alone(&value, &null);
+    expect_consistent_order(&value, &null);
     ck_assert_int_eq(compare_bytes(&value, &null), 0);
     ck_assert(value_is_null((struct value){value.at, value.len}));
 }
 
-TEST(what_is_broken_inside_has_its_place_too, .loops = COUNT(broken))
+TEST(broken_array_ranks_above_text_and_compares_consistently, .loops = COUNT(broken_arrays))
 {
-    struct bytes value = from_hex(broken[_i]), text = from_hex("60");
-    ck_assert_int_gt(compare_bytes(&value, &text), 0); // it is an array all the same
+    struct bytes value = from_hex(broken_arrays[_i]), text = from_hex("60");
+    ck_assert_int_gt(compare_bytes(&value, &text), 0); // it still ranks as an array
     for (size_t i = 0; i < COUNT(ordered); i++) {
         struct bytes other = from_hex(ordered[i][0]);
-        compare_alone(&value, &other);
+        expect_consistent_order(&value, &other);
     }
 }
