@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Files that are replaced as a whole: the newest text counts, nothing but a file is replaced, and
-// one that could not be written is written later.
+// Tests files that are replaced atomically, in the background. The newest text wins, only a regular
+// file is replaced, and a failed write does not prevent later ones. Each test has a writer for the
+// file "x" in a new temporary directory.
 #include "daemon/base/atomic_file.h"
 
 #include "daemon/base/log.h"
@@ -14,7 +15,7 @@
 #include <unistd.h>
 
 static char directory[64], path[96];
-static struct atomic_file *saver;
+static struct atomic_file *writer;
 
 static void set_up(void)
 {
@@ -22,19 +23,19 @@ static void set_up(void)
     strcpy(directory, "/tmp/test-saver-XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(directory));
     snprintf(path, sizeof path, "%s/x", directory);
-    saver = atomic_file_new(path);
-    ck_assert_ptr_nonnull(saver);
+    writer = atomic_file_new(path);
+    ck_assert_ptr_nonnull(writer);
 }
 
 static void tear_down(void)
 {
     char line[96];
-    atomic_file_free(saver);
+    atomic_file_free(writer);
     snprintf(line, sizeof line, "rm -r %s", directory);
-    ck_assert_int_eq(system(line), 0); // NOLINT(cert-env33-c): the test's own name
+    ck_assert_int_eq(system(line), 0); // NOLINT(cert-env33-c): the test builds this command
 }
 
-static enum atomic_file_state wait_for(struct atomic_file *one)
+static enum atomic_file_state wait_until_done(struct atomic_file *one)
 {
     while (atomic_file_state(one) == ATOMIC_FILE_WRITING) {
         sched_yield();
@@ -59,64 +60,64 @@ CASE("saver");
 
 TEST(the_newest_text_is_written)
 {
-    struct stat about;
+    struct stat status;
     char text[16];
     for (int i = 0; i < 1000; i++) {
         snprintf(text, sizeof text, "text %d", i);
-        atomic_file_write(saver, strdup(text));
+        atomic_file_write(writer, strdup(text));
     }
-    ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_WRITTEN);
+    ck_assert_int_eq(wait_until_done(writer), ATOMIC_FILE_WRITTEN);
     ck_assert_str_eq(read_file(), "text 999");
-    ck_assert_int_eq(stat(path, &about), 0);
-    ck_assert_uint_eq(about.st_mode & 07777, 0644);
+    ck_assert_int_eq(stat(path, &status), 0);
+    ck_assert_uint_eq(status.st_mode & 07777, 0644);
 }
 
-TEST(a_file_keeps_its_mode_and_nothing_is_left_beside_it)
+TEST(replaced_file_keeps_its_mode_and_leaves_no_temporary_file)
 {
-    struct stat about;
-    atomic_file_write(saver, strdup("first"));
-    wait_for(saver);
+    struct stat status;
+    atomic_file_write(writer, strdup("first"));
+    wait_until_done(writer);
     ck_assert_int_eq(chmod(path, 0600), 0);
-    atomic_file_write(saver, strdup("second"));
-    wait_for(saver);
+    atomic_file_write(writer, strdup("second"));
+    wait_until_done(writer);
     ck_assert_str_eq(read_file(), "second");
-    ck_assert_int_eq(stat(path, &about), 0);
-    ck_assert_uint_eq(about.st_mode & 07777, 0600);
+    ck_assert_int_eq(stat(path, &status), 0);
+    ck_assert_uint_eq(status.st_mode & 07777, 0600);
     ck_assert_int_eq(unlink(path), 0);
-    ck_assert_int_eq(rmdir(directory), 0); // it is empty
+    ck_assert_int_eq(rmdir(directory), 0); // fails unless the directory is empty
     ck_assert_int_eq(mkdir(directory, 0700), 0);
 }
 
-TEST(what_could_not_be_written_is_known)
+TEST(failed_write_is_reported_and_a_later_write_succeeds)
 {
     ck_assert_int_eq(rmdir(directory), 0);
-    atomic_file_write(saver, strdup("lost"));
-    ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_FAILED);
+    atomic_file_write(writer, strdup("lost"));
+    ck_assert_int_eq(wait_until_done(writer), ATOMIC_FILE_FAILED);
     ck_assert_int_eq(mkdir(directory, 0700), 0);
-    atomic_file_write(saver, strdup("written"));
-    ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_WRITTEN);
+    atomic_file_write(writer, strdup("written"));
+    ck_assert_int_eq(wait_until_done(writer), ATOMIC_FILE_WRITTEN);
     ck_assert_str_eq(read_file(), "written");
 }
 
-// As /dev/stdout is one.
-TEST(what_is_no_file_stays)
+// A user may name /dev/stdout, which is such a link, and must not be replaced.
+TEST(symbolic_link_to_a_device_is_not_replaced)
 {
-    struct stat about;
+    struct stat status;
     ck_assert_int_eq(symlink("/dev/null", path), 0);
-    atomic_file_write(saver, strdup("text"));
-    ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_FAILED);
-    ck_assert_int_eq(lstat(path, &about), 0);
-    ck_assert(S_ISLNK(about.st_mode));
+    atomic_file_write(writer, strdup("text"));
+    ck_assert_int_eq(wait_until_done(writer), ATOMIC_FILE_FAILED);
+    ck_assert_int_eq(lstat(path, &status), 0);
+    ck_assert(S_ISLNK(status.st_mode));
 }
 
-TEST(one_that_comes_after_another_writes_after_it)
+TEST(new_writer_is_not_overtaken_by_a_freed_writer_of_the_same_file)
 {
     for (int i = 0; i < 200; i++) {
-        atomic_file_write(saver, strdup("of the one before"));
-        atomic_file_free(saver);
-        saver = atomic_file_new(path);
-        atomic_file_write(saver, strdup("newer"));
-        ck_assert_int_eq(wait_for(saver), ATOMIC_FILE_WRITTEN);
+        atomic_file_write(writer, strdup("of the one before"));
+        atomic_file_free(writer);
+        writer = atomic_file_new(path);
+        atomic_file_write(writer, strdup("newer"));
+        ck_assert_int_eq(wait_until_done(writer), ATOMIC_FILE_WRITTEN);
         ck_assert_str_eq(read_file(), "newer");
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Programs beside the agent, which are really run here: how they begin, how they are ended, and
-// that those for events are run in order, and none is lost.
+// Tests how the agent runs child processes, and the hooks that a user attaches to events: what a
+// child inherits, how it is ended, and that hooks run in order and miss no event.
+//
+// The children are real shell commands. They write to a temporary file, whose path is in $OUT.
 #include <fcntl.h>
 #include <malloc.h>
 #include <signal.h>
@@ -17,12 +19,12 @@
 #include "daemon/hooks/hook_exec.h"
 #include "harness/test.h"
 
-enum { CHANGES = 1000, SHOWN = 32 * 1024 };
+enum { CHANGES = 1000, OUTPUT_MAX = 32 * 1024 };
 
 static uv_loop_t loop;
-static char path[32]; // what programs write
+static char path[32]; // the file $OUT
 static struct child_result result;
-static int results;
+static int result_count;
 
 static void setup(void)
 {
@@ -43,9 +45,9 @@ static void teardown(void)
     log_flush();
 }
 
-static const char *written(void)
+static const char *read_output(void)
 {
-    static char text[SHOWN];
+    static char text[OUTPUT_MAX];
     FILE *file = fopen(path, "r");
     ck_assert_ptr_nonnull(file);
     text[fread(text, 1, sizeof text - 1, file)] = '\0';
@@ -53,36 +55,36 @@ static const char *written(void)
     return text;
 }
 
-// --- One -----------------------------------------------------------------------------------------
+// --- A single child process ----------------------------------------------------------------------
 
 static void on_ended(void *context, const struct child_result *ended)
 {
     (void)context;
     result = *ended;
-    results++;
+    result_count++;
 }
 
 static struct child *start(const char *command, const char *input, int64_t timeout_ms)
 {
     struct child *child = NULL;
     char *const words[] = {"/bin/sh", "-c", (char *)command, NULL};
-    const struct child_options plan = {.words = words,
-                                       .environment = environ,
-                                       .input = input,
-                                       .timeout_ms = timeout_ms,
-                                       .grace_ms = 100};
-    ck_assert_int_eq(child_start(&child, &loop, &plan, on_ended, NULL), 0);
+    const struct child_options options = {.words = words,
+                                          .environment = environ,
+                                          .input = input,
+                                          .timeout_ms = timeout_ms,
+                                          .grace_ms = 100};
+    ck_assert_int_eq(child_start(&child, &loop, &options, on_ended, NULL), 0);
     return child;
 }
 
-// Runs a command to its end. Returns how that is told.
+// Runs a command to its end. Returns the description of how it ended.
 static const char *run(const char *command, const char *input, int64_t timeout_ms)
 {
     static struct child_text text;
-    int before = results;
+    int before = result_count;
     start(command, input, timeout_ms);
     uv_run(&loop, UV_RUN_DEFAULT);
-    ck_assert_int_eq(results, before + 1);
+    ck_assert_int_eq(result_count, before + 1);
     text = child_text(&result);
     return text.text;
 }
@@ -90,52 +92,55 @@ static const char *run(const char *command, const char *input, int64_t timeout_m
 FIXTURE(.set_up = setup, .tear_down = teardown, .timeout_s = 60);
 CASE("programs");
 
-TEST(its_end_is_told)
+TEST(result_describes_an_exit_a_signal_or_a_failed_start)
 {
     char *const words[] = {"/nowhere/x", NULL};
-    const struct child_options plan = {.words = words, .environment = environ, .timeout_ms = 5000};
+    const struct child_options options = {
+        .words = words, .environment = environ, .timeout_ms = 5000};
     struct child *child;
     ck_assert_str_eq(run("exit 3", NULL, 20000), "exited with status 3");
     ck_assert_str_eq(run("kill -9 $$", NULL, 20000), "was killed by signal 9 (Killed)");
-    ck_assert_int_eq(child_start(&child, &loop, &plan, on_ended, NULL), 0);
+    ck_assert_int_eq(child_start(&child, &loop, &options, on_ended, NULL), 0);
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_str_eq(child_text(&result).text, "cannot be run: No such file or directory");
 }
 
-// It may be read again, from /dev/stdin too, and what is written is not waited for.
-TEST(its_input_is_a_line_of_any_length)
+// The input is longer than a pipe's buffer. The child can read it twice, once through /dev/stdin.
+TEST(child_gets_a_long_input_as_one_line_on_stdin)
 {
     char *line = malloc(200001);
     memset(line, 'x', 200000);
     line[200000] = '\0';
     run("cat /dev/stdin >/dev/null; wc -lc <&0 >$OUT", line, 20000);
-    ck_assert_int_eq(strtol(written(), NULL, 10), 1);
-    ck_assert_ptr_nonnull(strstr(written(), " 200001"));
-    ck_assert_str_eq(run("read x", NULL, 20000), "exited with status 1"); // there is none
+    ck_assert_int_eq(strtol(read_output(), NULL, 10), 1);
+    ck_assert_ptr_nonnull(strstr(read_output(), " 200001"));
+    ck_assert_str_eq(run("read x", NULL, 20000), "exited with status 1"); // stdin is empty
     free(line);
 }
 
-TEST(it_has_no_descriptor_and_no_signal_of_ours)
+TEST(child_inherits_no_extra_descriptor_and_no_ignored_signal)
 {
-    int fd = open("/dev/null", O_RDONLY); // as a library might
+    int fd = open("/dev/null", O_RDONLY); // without O_CLOEXEC, as a library might open it
     signal(SIGPIPE, SIG_IGN);
     run("ls /proc/self/fd | wc -l >$OUT; grep SigIgn /proc/self/status >>$OUT", NULL, 20000);
-    ck_assert_int_eq(strtol(written(), NULL, 10), 4); // three, and that of ls
-    const char *ignored = strstr(written(), "SigIgn:\t");
+    ck_assert_int_eq(strtol(read_output(), NULL, 10), 4); // the standard three, and ls's own
+    const char *ignored = strstr(read_output(), "SigIgn:\t");
     ck_assert_ptr_nonnull(ignored);
-    // But for 32 and 33, which the C library keeps for itself: make has them ignored.
+    // The mask leaves out the signals 32 and 33. The C library reserves them, and they are ignored
+    // under make.
     ck_assert_uint_eq(strtoull(ignored + strlen("SigIgn:\t"), NULL, 16) & 0x7fffffff, 0);
     close(fd);
 }
 
-// Ends what it has started too, whether or not that obeys. What stays alive would hold the pipe.
+// A timeout must also end the processes that the child has started, even if they ignore SIGTERM.
+// Any survivor would keep the test's FIFO open.
 static const char *const stubborn[] = {
     "sleep 1000 & sleep 1000",
     "(trap '' TERM; for i in $(seq 30000); do sleep 0.01; done) & sleep 1000",
     "trap '' TERM; for i in $(seq 30000); do sleep 0.01; done",
 };
 
-TEST(its_group_is_ended_when_its_time_is_over, .loops = sizeof stubborn / sizeof *stubborn)
+TEST(timeout_ends_the_whole_process_group, .loops = sizeof stubborn / sizeof *stubborn)
 {
     char fifo[64], command[200], byte;
     snprintf(fifo, sizeof fifo, "%s.fifo", path);
@@ -143,26 +148,26 @@ TEST(its_group_is_ended_when_its_time_is_over, .loops = sizeof stubborn / sizeof
     ck_assert_int_eq(mkfifo(fifo, 0600), 0);
     int fd = open(fifo, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     ck_assert_str_eq(run(command, NULL, 100), "timed out and was terminated");
-    fcntl(fd, F_SETFL, 0); // waits while anybody has it open
+    fcntl(fd, F_SETFL, 0); // the read now blocks while any process has the FIFO open
     ck_assert_int_eq(read(fd, &byte, 1), 0);
     close(fd);
     unlink(fifo);
 }
 
-TEST(one_that_is_killed_is_not_heard_of)
+TEST(child_kill_suppresses_the_result_callback)
 {
-    int before = results;
+    int before = result_count;
     child_kill(start("sleep 1000", NULL, 20000));
     uv_run(&loop, UV_RUN_DEFAULT);
-    ck_assert_int_eq(results, before);
+    ck_assert_int_eq(result_count, before);
 }
 
-// --- Those for events ----------------------------------------------------------------------------
+// --- Hooks ---------------------------------------------------------------------------------------
 
 static struct hook hooks[2];
 static struct group_settings settings = {.name = "g", .hooks = hooks};
 
-static struct hook_exec *make(const char *first, const char *second)
+static struct hook_exec *new_hooks(const char *first, const char *second)
 {
     const char *const texts[] = {first, second};
     for (int i = 0; i < 2; i++) {
@@ -172,7 +177,7 @@ static struct hook_exec *make(const char *first, const char *second)
     return hook_exec_new(&loop, &settings, 0);
 }
 
-static void end(struct hook_exec *programs)
+static void free_hooks(struct hook_exec *programs)
 {
     ck_assert(!hook_exec_is_busy(programs));
     hook_exec_free(programs);
@@ -190,52 +195,53 @@ static void change_roles(struct hook_exec *programs)
     }
 }
 
-TEST(a_thousand_role_changes_are_told_in_order_and_none_is_lost)
+TEST(hooks_run_for_a_thousand_role_changes_in_order)
 {
     struct hook_exec *programs =
-        make("tag,untag=echo $ACTOR_EVENT $ACTOR_SLOT >>$OUT", "steady=echo never >>$OUT");
-    char *expected = malloc(SHOWN);
+        new_hooks("tag,untag=echo $ACTOR_EVENT $ACTOR_SLOT >>$OUT", "steady=echo never >>$OUT");
+    char *expected = malloc(OUTPUT_MAX);
     for (int i = 0, used = 0; i < CHANGES; i++) {
-        used += snprintf(expected + used, (size_t)(SHOWN - used), "%s %d\n",
+        used += snprintf(expected + used, (size_t)(OUTPUT_MAX - used), "%s %d\n",
                          i % 2 == 0 ? "tag" : "untag", i);
     }
     change_roles(programs);
 #ifdef __GLIBC__ // musl has no heap statistics
-    size_t most = mallinfo2().uordblks;
+    size_t bytes_with_full_queue = mallinfo2().uordblks;
 #endif
     uv_run(&loop, UV_RUN_DEFAULT);
-    ck_assert_str_eq(written(), expected);
+    ck_assert_str_eq(read_output(), expected);
     change_roles(programs);
-    // One may have begun, with a copy of the environment. A thousand that are kept take more.
+    // The heap must not have grown. The allowance covers the environment of one running hook, but
+    // not a leak of a thousand events.
 #ifdef __GLIBC__
-    ck_assert_uint_le(mallinfo2().uordblks, most + 16 * (size_t)CHANGES);
+    ck_assert_uint_le(mallinfo2().uordblks, bytes_with_full_queue + 16 * (size_t)CHANGES);
 #endif
     hook_exec_begin_shutdown(programs, 1000);
     uv_run(&loop, UV_RUN_DEFAULT);
     free(expected);
-    end(programs);
+    free_hooks(programs);
 }
 
-TEST(one_runs_at_a_time_and_one_that_fails_holds_up_nobody)
+TEST(hooks_run_one_at_a_time_and_continue_after_a_failure)
 {
     struct hook_exec *programs =
-        make("*=echo a >>$OUT; sleep 0.02; echo b >>$OUT; false", "tag=echo c >>$OUT");
+        new_hooks("*=echo a >>$OUT; sleep 0.02; echo b >>$OUT; false", "tag=echo c >>$OUT");
     hook_exec_enqueue(programs, ACTOR_EVENT_TAG, "{}", false);
     hook_exec_enqueue(programs, ACTOR_EVENT_JOIN, "{}", false);
     uv_run(&loop, UV_RUN_DEFAULT);
-    ck_assert_str_eq(written(), "a\nb\nc\na\nb\n");
-    end(programs);
+    ck_assert_str_eq(read_output(), "a\nb\nc\na\nb\n");
+    free_hooks(programs);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void restore_descriptor_limit(uv_timer_t *timer)
 {
     setrlimit(RLIMIT_NOFILE, timer->data);
     uv_close((uv_handle_t *)timer, NULL);
 }
 
-TEST(an_event_waits_while_the_system_lacks_something)
+TEST(event_waits_until_file_descriptors_are_available)
 {
-    struct hook_exec *programs = make("tag=echo a >>$OUT", "tag=echo b >>$OUT");
+    struct hook_exec *programs = new_hooks("tag=echo a >>$OUT", "tag=echo b >>$OUT");
     struct rlimit limit, none;
     uv_timer_t timer;
     getrlimit(RLIMIT_NOFILE, &limit);
@@ -245,8 +251,8 @@ TEST(an_event_waits_while_the_system_lacks_something)
     ck_assert(hook_exec_is_busy(programs));
     uv_timer_init(&loop, &timer);
     timer.data = &limit;
-    uv_timer_start(&timer, on_timer, 10, 0);
+    uv_timer_start(&timer, restore_descriptor_limit, 10, 0);
     uv_run(&loop, UV_RUN_DEFAULT);
-    ck_assert_str_eq(written(), "a\nb\n");
-    end(programs);
+    ck_assert_str_eq(read_output(), "a\nb\n");
+    free_hooks(programs);
 }

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: MIT
-// What programs are told of events: which wait, what is left out when too many do, which roles are
-// told again, and in what words.
+// Tests the agent's preparation of events for hooks, the programs and webhooks that a user attaches
+// to events: the queue and what it drops when full, the repetition ("reassertion") of the current
+// roles, and the JSON and the environment that a hook gets.
+//
+// Each role has events that begin and end it: `tag` and `untag` or `detag` for the turn, `steady`
+// and `unsteady` for the steady leader, and `settled` and `settling` for the index. Each test
+// starts with an empty queue, and with no role.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +16,7 @@
 
 static struct hook_queue queue;
 static struct role_state roles;
-static char told[512];
+static char popped[512];
 
 static enum actor_event_type type_of(const char *name)
 {
@@ -23,8 +28,9 @@ static enum actor_event_type type_of(const char *name)
     return (enum actor_event_type)type;
 }
 
-// Puts events, "tag:1 untag:2 +tag:3": with + it is told again.
-static void put(const char *words)
+// Queues the events in a list such as "tag:1 untag:2 +tag:3". The text after a colon takes the
+// place of the event's JSON, and identifies the event. A "+" marks a reassertion.
+static void push(const char *words)
 {
     char text[512];
     bool has_memory = true;
@@ -35,33 +41,34 @@ static void put(const char *words)
         *number = '\0';
         has_memory &= hook_queue_push(&queue, type_of(name), number + 1, is_reassert);
     }
+    // Check writes each assertion to a file, which would be too slow for one assertion per event.
     if (!has_memory) {
-        ck_abort_msg("no memory"); // Check notes each assertion in a file, which takes its time
+        ck_abort_msg("no memory");
     }
 }
 
-static void put_numbered(const char *name, int number)
+static void push_numbered(const char *name, int number)
 {
     char word[64];
     snprintf(word, sizeof word, "%s:%d", name, number);
-    put(word);
+    push(word);
 }
 
-// Takes so many events. Returns them as they were put.
-static const char *take(int count)
+// Removes up to `count` events, and returns them in the notation of push().
+static const char *pop(int count)
 {
-    told[0] = '\0';
+    popped[0] = '\0';
     for (int i = 0; i < count; i++) {
         struct queued_event *event = hook_queue_pop(&queue);
         if (event == NULL) {
             break;
         }
-        size_t used = strlen(told);
-        snprintf(told + used, sizeof told - used, "%s%s%s:%s", i > 0 ? " " : "",
+        size_t used = strlen(popped);
+        snprintf(popped + used, sizeof popped - used, "%s%s%s:%s", i > 0 ? " " : "",
                  event->is_reassert ? "+" : "", actor_event_name(event->type), event->json);
         free(event);
     }
-    return told;
+    return popped;
 }
 
 static void setup(void)
@@ -83,21 +90,21 @@ CASE("hooks");
 
 TEST(events_keep_their_order)
 {
-    put("tag:1 join:2 renew:3 untag:4 steady:5 join:6 unsteady:7 tag:8");
-    ck_assert_str_eq(take(9), "tag:1 join:2 renew:3 untag:4 steady:5 join:6 unsteady:7 tag:8");
+    push("tag:1 join:2 renew:3 untag:4 steady:5 join:6 unsteady:7 tag:8");
+    ck_assert_str_eq(pop(9), "tag:1 join:2 renew:3 untag:4 steady:5 join:6 unsteady:7 tag:8");
     ck_assert_int_eq(queue.count, 0);
 }
 
-// Fills the queue up with turns behind `words`.
+// Queues `words`, and then alternating `tag` and `untag` events until the queue is full.
 static void fill(const char *words)
 {
-    put(words);
+    push(words);
     for (int i = queue.count; i < HOOK_QUEUE_MAX; i++) {
-        put_numbered(i % 2 == 0 ? "tag" : "untag", i);
+        push_numbered(i % 2 == 0 ? "tag" : "untag", i);
     }
 }
 
-TEST(a_thousand_wait_and_none_is_lost)
+TEST(queue_holds_a_thousand_events_without_loss)
 {
     bool is_in_order = true;
     fill("tag:0 untag:1");
@@ -106,54 +113,56 @@ TEST(a_thousand_wait_and_none_is_lost)
     for (int i = 0; i < HOOK_QUEUE_MAX; i++) {
         char expected[32];
         snprintf(expected, sizeof expected, "%s:%d", i % 2 == 0 ? "tag" : "untag", i);
-        is_in_order &= strcmp(take(1), expected) == 0;
+        is_in_order &= strcmp(pop(1), expected) == 0;
     }
     ck_assert(is_in_order);
 }
 
-// What is left out when one more comes to a queue that begins so.
+// A full queue begins with the events `first`. After one more event it must begin with `remaining`,
+// and must have dropped `count` events.
 static const struct {
-    const char *first, *left;
+    const char *first, *remaining;
     uint64_t count;
-} full[] = {
+} overflows[] = {
     {"tag:0 untag:1 tag:2 untag:3", "tag:2 untag:3", 2},
-    {"untag:0 tag:1 untag:2 tag:3 untag:4 tag:5", "untag:0 tag:3 untag:4", 2}, // its tag was told
+    {"untag:0 tag:1 untag:2 tag:3 untag:4 tag:5", "untag:0 tag:3 untag:4", 2}, // `tag` has been run
     {"tag:0 detag:1 tag:2 untag:3", "tag:2 untag:3", 2},
     {"tag:0 renew:1 untag:2 tag:3", "tag:0 untag:2 tag:3", 1},
     {"renew:0 untag:1 tag:2 untag:3", "untag:1 tag:2 untag:3", 1},
     {"+tag:0 untag:1 tag:2 untag:3", "untag:1 tag:2 untag:3", 1},
     {"+untag:0 tag:1 untag:2 tag:3 untag:4", "tag:1 untag:2 tag:3", 1},
-    {"steady:0 tag:1 untag:2 tag:3 untag:4 tag:5", "steady:0 tag:3 untag:4", 2}, // it still is
+    {"steady:0 tag:1 untag:2 tag:3 untag:4 tag:5", "steady:0 tag:3 untag:4", 2}, // the role lasts
     {"steady:0 tag:1 unsteady:2 untag:3", "tag:1 untag:3", 2},
-    {"tag:0 tag:1 tag:2 tag:3", "tag:1 tag:2 tag:3", 1}, // nobody has asked for untag
+    {"tag:0 tag:1 tag:2 tag:3", "tag:1 tag:2 tag:3", 1}, // no hook wants `untag`
     {"join:0 tag:1 untag:2 tag:3", "tag:1 untag:2 tag:3", 1},
     {"ping:0 slot:1 slot:2 tag:3 untag:4", "ping:0 slot:2 tag:3", 1},
 };
 
-TEST(beyond_it_whole_pairs_are_left_out, .loops = sizeof full / sizeof *full)
+TEST(full_queue_drops_a_dispensable_event_or_a_whole_pair,
+     .loops = sizeof overflows / sizeof *overflows)
 {
-    fill(full[_i].first);
-    put("tag:last");
+    fill(overflows[_i].first);
+    push("tag:last");
     int words = 1;
-    for (const char *at = full[_i].left; *at != '\0'; at++) {
+    for (const char *at = overflows[_i].remaining; *at != '\0'; at++) {
         words += *at == ' ';
     }
-    ck_assert_uint_eq(queue.dropped, full[_i].count);
-    ck_assert_int_eq(queue.count, HOOK_QUEUE_MAX + 1 - (int)full[_i].count);
-    ck_assert_str_eq(take(words), full[_i].left);
+    ck_assert_uint_eq(queue.dropped, overflows[_i].count);
+    ck_assert_int_eq(queue.count, HOOK_QUEUE_MAX + 1 - (int)overflows[_i].count);
+    ck_assert_str_eq(pop(words), overflows[_i].remaining);
     while (queue.count > 1) {
         free(hook_queue_pop(&queue));
     }
-    ck_assert_str_eq(take(1), "tag:last");
+    ck_assert_str_eq(pop(1), "tag:last");
 }
 
-TEST(memory_is_bounded_and_what_is_told_stays_in_turn)
+TEST(overflowing_queue_stays_bounded_and_keeps_tag_and_untag_alternating)
 {
     enum { ALL = 10 * HOOK_QUEUE_MAX };
     int most = 0, last = -1;
-    bool is_in_turn = true;
+    bool alternates = true;
     for (int i = 0; i < ALL; i++) {
-        put_numbered(i % 2 == 0 ? "tag" : "untag", i);
+        push_numbered(i % 2 == 0 ? "tag" : "untag", i);
         most = queue.count > most ? queue.count : most;
     }
     ck_assert_int_eq(most, HOOK_QUEUE_MAX);
@@ -161,53 +170,54 @@ TEST(memory_is_bounded_and_what_is_told_stays_in_turn)
     while (queue.count > 0) {
         struct queued_event *event = hook_queue_pop(&queue);
         int number = (int)strtol(event->json, NULL, 10);
-        is_in_turn &= number > last && number % 2 == (last + 1) % 2;
+        alternates &= number > last && number % 2 == (last + 1) % 2;
         last = number;
         free(event);
     }
-    ck_assert(is_in_turn);
+    ck_assert(alternates);
     ck_assert_int_eq(last, ALL - 1);
 }
 
-TEST(a_role_is_not_told_again_while_it_waits)
+TEST(reassertion_is_skipped_while_an_event_of_that_role_is_queued)
 {
-    put("tag:1 +tag:2 +unsteady:3 untag:4 +untag:5");
-    ck_assert_str_eq(take(9), "tag:1 +unsteady:3 untag:4");
+    push("tag:1 +tag:2 +unsteady:3 untag:4 +untag:5");
+    ck_assert_str_eq(pop(9), "tag:1 +unsteady:3 untag:4");
 }
 
-TEST(of_what_a_receiver_has_not_taken_the_newest_counts)
+TEST(coalescing_queue_keeps_only_the_newest_event_of_each_state)
 {
     hook_queue_init(&queue, true);
-    put("tag:1 join:2 untag:3 join:4 steady:5 ping:6 ping:7 steady-ping:8 tag:9");
-    ck_assert_str_eq(take(9), "join:2 join:4 steady:5 ping:7 steady-ping:8 tag:9");
+    push("tag:1 join:2 untag:3 join:4 steady:5 ping:6 ping:7 steady-ping:8 tag:9");
+    ck_assert_str_eq(pop(9), "join:2 join:4 steady:5 ping:7 steady-ping:8 tag:9");
 }
 
-TEST(what_was_not_taken_comes_first_again_if_it_is_still_true)
+TEST(requeued_event_comes_first_unless_it_is_superseded)
 {
     hook_queue_init(&queue, true);
-    put("tag:1 steady:2");
+    push("tag:1 steady:2");
     struct queued_event *event = hook_queue_pop(&queue);
     hook_queue_requeue(&queue, event);
-    ck_assert_str_eq(take(1), "tag:1");
-    put("tag:3");
-    event = hook_queue_pop(&queue); // steady
-    put("unsteady:4");
+    ck_assert_str_eq(pop(1), "tag:1");
+    push("tag:3");
+    event = hook_queue_pop(&queue); // this is steady:2
+    push("unsteady:4");
     hook_queue_requeue(&queue, event);
-    ck_assert_str_eq(take(3), "tag:3 unsteady:4");
+    ck_assert_str_eq(pop(3), "tag:3 unsteady:4");
 }
 
-TEST(at_the_end_only_what_has_become_of_the_roles_is_told)
+TEST(shutdown_keeps_only_the_last_event_of_each_role)
 {
-    put("tag:1 join:2 untag:3 tag:4 steady:5 link-up:6 settled:7");
+    push("tag:1 join:2 untag:3 tag:4 steady:5 link-up:6 settled:7");
     hook_queue_begin_shutdown(&queue);
-    put("unsteady:8 leave:9 untag:10 settling:11 link-down:12");
-    ck_assert_str_eq(take(9), "unsteady:8 untag:10 settling:11");
+    push("unsteady:8 leave:9 untag:10 settling:11 link-down:12");
+    ck_assert_str_eq(pop(9), "unsteady:8 untag:10 settling:11");
 }
 
 // --- Roles ---------------------------------------------------------------------------------------
 
-// Returns whether programs are told of it; `json` has the event's name added.
-static bool tell(enum actor_event_type type, const char *json)
+// Passes an event to the role state, and returns whether hooks must get it. `json` has the event's
+// members other than its name.
+static bool record_event(enum actor_event_type type, const char *json)
 {
     char text[256];
     const struct actor_event event = {.type = type};
@@ -221,7 +231,7 @@ static bool must_reassert(enum actor_event_type type)
     return role_state_must_reassert(&roles, &(struct actor_event){.type = type});
 }
 
-static void expect_again(enum event_subject role, const char *expected)
+static void expect_reassertion(enum event_subject role, const char *expected)
 {
     enum actor_event_type type;
     char *json =
@@ -231,53 +241,55 @@ static void expect_again(enum event_subject role, const char *expected)
     free(json);
 }
 
-TEST(what_is_so_already_is_no_news)
+TEST(event_that_repeats_the_state_of_a_role_is_not_passed_on)
 {
-    ck_assert(!tell(ACTOR_EVENT_SETTLING, "")); // as it is at the start
-    ck_assert(tell(ACTOR_EVENT_STEADY, "\"until\": 1"));
-    ck_assert(!tell(ACTOR_EVENT_STEADY, "\"until\": 2"));
-    ck_assert(tell(ACTOR_EVENT_UNSTEADY, ""));
-    ck_assert(tell(ACTOR_EVENT_TAG, ""));
-    ck_assert(tell(ACTOR_EVENT_RENEW, ""));
-    ck_assert(tell(ACTOR_EVENT_DETAG, ""));
-    ck_assert(tell(ACTOR_EVENT_JOIN, "") && tell(ACTOR_EVENT_JOIN, ""));
+    ck_assert(!record_event(ACTOR_EVENT_SETTLING, "")); // a node starts without an index
+    ck_assert(record_event(ACTOR_EVENT_STEADY, "\"until\": 1"));
+    ck_assert(!record_event(ACTOR_EVENT_STEADY, "\"until\": 2"));
+    ck_assert(record_event(ACTOR_EVENT_UNSTEADY, ""));
+    ck_assert(record_event(ACTOR_EVENT_TAG, ""));
+    ck_assert(record_event(ACTOR_EVENT_RENEW, ""));
+    ck_assert(record_event(ACTOR_EVENT_DETAG, ""));
+    ck_assert(record_event(ACTOR_EVENT_JOIN, "") && record_event(ACTOR_EVENT_JOIN, ""));
 }
 
-TEST(roles_are_told_again_at_the_start_and_after_a_heal)
+TEST(roles_are_reasserted_at_the_start_after_recover_and_after_a_reconnection)
 {
     ck_assert(must_reassert(ACTOR_EVENT_SETUP));
-    tell(ACTOR_EVENT_SETUP, "");
+    record_event(ACTOR_EVENT_SETUP, "");
     ck_assert(!must_reassert(ACTOR_EVENT_SETUP));
     ck_assert(!must_reassert(ACTOR_EVENT_LINK_UP));
     ck_assert(must_reassert(ACTOR_EVENT_RECOVER));
-    tell(ACTOR_EVENT_LINK_DOWN, "");
+    record_event(ACTOR_EVENT_LINK_DOWN, "");
     ck_assert(!must_reassert(ACTOR_EVENT_SETTLING));
-    tell(ACTOR_EVENT_SETTLING, "");
+    record_event(ACTOR_EVENT_SETTLING, "");
     ck_assert(must_reassert(ACTOR_EVENT_LINK_UP));
-    tell(ACTOR_EVENT_LINK_UP, "");
+    record_event(ACTOR_EVENT_LINK_UP, "");
     ck_assert(!must_reassert(ACTOR_EVENT_LINK_UP));
 }
 
-TEST(a_role_is_told_as_it_is_now)
+TEST(reassertion_has_the_current_state_and_time)
 {
-    expect_again(SUBJECT_TURN, "{\"event\": \"untag\", \"group\": \"g\", \"node\": \"a\", "
-                               "\"time\": \"now\", \"mono\": 1.5, \"reason\": \"reassert\"}");
-    tell(ACTOR_EVENT_TAG, "\"mono\": 0.25, \"value\": \"a\\u0000b\", \"until\": 8123.123456789");
-    tell(ACTOR_EVENT_RENEW, "\"mono\": 0.5, \"until\": 8133.123456789");
-    expect_again(SUBJECT_TURN, "{\"event\": \"tag\", \"mono\": 1.5, \"value\": \"a\\u0000b\", "
-                               "\"until\": 8133.123456789, \"time\": \"now\", "
-                               "\"reason\": \"reassert\"}");
-    tell(ACTOR_EVENT_DETAG, "\"by\": \"b\"");
-    expect_again(SUBJECT_TURN, "{\"event\": \"untag\", \"by\": \"b\", \"time\": \"now\", "
-                               "\"mono\": 1.5, \"reason\": \"reassert\"}");
-    tell(ACTOR_EVENT_STEADY, "");
-    expect_again(SUBJECT_STEADY, "{\"event\": \"steady\", \"time\": \"now\", \"mono\": 1.5, "
-                                 "\"reason\": \"reassert\"}");
+    expect_reassertion(SUBJECT_TURN, "{\"event\": \"untag\", \"group\": \"g\", \"node\": \"a\", "
+                                     "\"time\": \"now\", \"mono\": 1.5, \"reason\": \"reassert\"}");
+    record_event(ACTOR_EVENT_TAG,
+                 "\"mono\": 0.25, \"value\": \"a\\u0000b\", \"until\": 8123.123456789");
+    record_event(ACTOR_EVENT_RENEW, "\"mono\": 0.5, \"until\": 8133.123456789");
+    expect_reassertion(SUBJECT_TURN,
+                       "{\"event\": \"tag\", \"mono\": 1.5, \"value\": \"a\\u0000b\", "
+                       "\"until\": 8133.123456789, \"time\": \"now\", "
+                       "\"reason\": \"reassert\"}");
+    record_event(ACTOR_EVENT_DETAG, "\"by\": \"b\"");
+    expect_reassertion(SUBJECT_TURN, "{\"event\": \"untag\", \"by\": \"b\", \"time\": \"now\", "
+                                     "\"mono\": 1.5, \"reason\": \"reassert\"}");
+    record_event(ACTOR_EVENT_STEADY, "");
+    expect_reassertion(SUBJECT_STEADY, "{\"event\": \"steady\", \"time\": \"now\", \"mono\": 1.5, "
+                                       "\"reason\": \"reassert\"}");
 }
 
-// --- Words ---------------------------------------------------------------------------------------
+// --- What a hook receives ------------------------------------------------------------------------
 
-TEST(whoever_knows_no_detag_is_told_untag)
+TEST(hook_for_untag_without_detag_gets_a_detag_as_untag)
 {
     const uint32_t untag = 1U << ACTOR_EVENT_UNTAG, both = untag | 1U << ACTOR_EVENT_DETAG;
     const char *json = "{\"event\": \"detag\", \"slot\": 3, \"by\": \"b\"}";
@@ -293,7 +305,7 @@ TEST(whoever_knows_no_detag_is_told_untag)
     free(text);
 }
 
-static const char *variable(char *const *environment, const char *name)
+static const char *find_variable(char *const *environment, const char *name)
 {
     size_t len = strlen(name);
     const char *found = NULL;
@@ -306,7 +318,7 @@ static const char *variable(char *const *environment, const char *name)
     return found;
 }
 
-TEST(each_key_is_a_variable)
+TEST(each_json_key_becomes_an_environment_variable)
 {
     setenv("ACTOR_LEADER", "of another event", 1);
     setenv("ACTED", "1", 1);
@@ -314,20 +326,21 @@ TEST(each_key_is_a_variable)
         "{\"event\": \"link-up\", \"group\": \"a b=c\", \"n_hosts\": 10, \"until\": "
         "8123.415000000, "
         "\"value\": [1, \"x\"], \"full\": true, \"reason\": null, \"a-b\": \"x-y\"}");
-    ck_assert_str_eq(variable(environment, "ACTOR_EVENT"), "link-up");
-    ck_assert_str_eq(variable(environment, "ACTOR_GROUP"), "a b=c");
-    ck_assert_str_eq(variable(environment, "ACTOR_N_HOSTS"), "10");
-    ck_assert_str_eq(variable(environment, "ACTOR_UNTIL"), "8123.415");
-    ck_assert_str_eq(variable(environment, "ACTOR_VALUE"), "[1, \"x\"]");
-    ck_assert_str_eq(variable(environment, "ACTOR_FULL"), "true");
-    ck_assert_str_eq(variable(environment, "ACTOR_REASON"), "null");
-    ck_assert_str_eq(variable(environment, "ACTOR_A_B"), "x-y");
-    ck_assert_str_eq(variable(environment, "ACTED"), "1");
-    ck_assert_ptr_null(variable(environment, "ACTOR_LEADER"));
+    ck_assert_str_eq(find_variable(environment, "ACTOR_EVENT"), "link-up");
+    ck_assert_str_eq(find_variable(environment, "ACTOR_GROUP"), "a b=c");
+    ck_assert_str_eq(find_variable(environment, "ACTOR_N_HOSTS"), "10");
+    ck_assert_str_eq(find_variable(environment, "ACTOR_UNTIL"), "8123.415");
+    ck_assert_str_eq(find_variable(environment, "ACTOR_VALUE"), "[1, \"x\"]");
+    ck_assert_str_eq(find_variable(environment, "ACTOR_FULL"), "true");
+    ck_assert_str_eq(find_variable(environment, "ACTOR_REASON"), "null");
+    ck_assert_str_eq(find_variable(environment, "ACTOR_A_B"), "x-y");
+    ck_assert_str_eq(find_variable(environment, "ACTED"), "1");
+    ck_assert_ptr_null(find_variable(environment, "ACTOR_LEADER"));
     hook_event_free_environment(environment);
 }
 
-// A journal whose first change is a member's, and all others are stations'.
+// A fake of the journal, in which joins and leaves wait instead of in the queue. Its first change
+// is about a member, and all others are about stations.
 static uint64_t changes, finished;
 
 static struct queued_event *take_change(void *context, uint64_t url)
@@ -356,15 +369,15 @@ static uint64_t count_changes(void *context)
     return changes;
 }
 
-TEST(member_keeps_its_place_and_a_burst_of_stations_waits)
+TEST(change_of_a_member_keeps_its_order_while_those_of_stations_come_last)
 {
     static const struct hook_source source = {take_change, finish_change, count_changes, NULL};
     static const enum actor_event_type first[] = {ACTOR_EVENT_TAG, ACTOR_EVENT_LEAVE,
                                                   ACTOR_EVENT_UNTAG};
     queue.source = &source;
-    put("tag:1");
+    push("tag:1");
     changes = UINT64_C(3) * HOOK_QUEUE_MAX;
-    put("untag:1");
+    push("untag:1");
     uint64_t count = 0;
     for (struct queued_event *event; (event = hook_queue_pop(&queue)) != NULL; count++) {
         if (count < sizeof first / sizeof *first) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The command line: every option is taken and checked, and what is wrong is said with the option
-// and what is allowed. What actord does with it is for the system tests.
+// Tests the parsing of actord's command line. Valid options must be accepted, and an error message
+// must name the option and what is allowed. The system tests cover what actord does with the
+// settings.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +13,7 @@ enum { WORDS_MAX = 140, TEXT_MAX = 1024 };
 
 static struct diagnostics diagnostics;
 
-// Reads "actord" and the words of `line`. What is wrong is in `faults`.
+// Parses `line` as actord's arguments, separated by blanks. Errors go to `diagnostics`.
 static bool read_line(struct settings *settings, const char *line)
 {
     char text[TEXT_MAX];
@@ -39,7 +40,7 @@ TEST(without_options_there_is_one_group)
     settings_free(&settings);
 }
 
-TEST(a_word_that_is_refused_is_shown_without_what_a_terminal_would_obey)
+TEST(error_message_escapes_control_characters_and_invalid_utf8)
 {
     struct settings settings;
     ck_assert(!read_line(&settings, "--name k\xc3\xbc\nn\x1b[1m/\xff\xc2\x85\x7f"));
@@ -53,7 +54,7 @@ TEST(a_word_that_is_refused_is_shown_without_what_a_terminal_would_obey)
     settings_free(&settings);
 }
 
-TEST(groups_come_in_their_order)
+TEST(groups_keep_the_order_of_the_command_line)
 {
     struct settings settings;
     ck_assert(read_line(&settings, "-g b --group=a --group c"));
@@ -64,7 +65,7 @@ TEST(groups_come_in_their_order)
     settings_free(&settings);
 }
 
-TEST(a_second_command_line_is_read_from_its_begin)
+TEST(second_command_line_is_parsed_from_its_start)
 {
     struct settings settings;
     for (int i = 0; i < 2; i++) {
@@ -74,7 +75,7 @@ TEST(a_second_command_line_is_read_from_its_begin)
     }
 }
 
-TEST(switches_are_seen)
+TEST(switches_and_log_level_are_stored)
 {
     struct settings settings;
     ck_assert(read_line(&settings, "--events --log debug --help --version"));
@@ -83,8 +84,8 @@ TEST(switches_are_seen)
     settings_free(&settings);
 }
 
-// The ends of what is allowed.
-static const char *const good[] = {
+// Valid command lines, many of them at the limits of an option's range.
+static const char *const valid_lines[] = {
     "-n x",
     "--name gw-03.example",
     "-t local:/tmp",
@@ -155,16 +156,16 @@ static const char *const good[] = {
 #endif
 };
 
-TEST(what_is_allowed_is_taken, .loops = sizeof good / sizeof *good)
+TEST(valid_command_line_is_accepted, .loops = sizeof valid_lines / sizeof *valid_lines)
 {
     struct settings settings;
-    ck_assert_msg(read_line(&settings, good[_i]), "%s", diagnostics.lines[0]);
+    ck_assert_msg(read_line(&settings, valid_lines[_i]), "%s", diagnostics.lines[0]);
     settings_free(&settings);
 }
 
 static const struct {
-    const char *line, *why; // its begin
-} bad[] = {
+    const char *line, *why; // `why` is the start of the error message
+} invalid_lines[] = {
     {"--colour", "--colour: no such option (see --help)"},
     {"-x", "-x: no such option"},
     {"--cycle", "--cycle: an argument is missing"},
@@ -272,12 +273,14 @@ static const struct {
 #endif
 };
 
-TEST(what_is_wrong_is_said_with_the_option, .loops = sizeof bad / sizeof *bad)
+TEST(invalid_command_line_is_explained_without_revealing_a_password,
+     .loops = sizeof invalid_lines / sizeof *invalid_lines)
 {
     struct settings settings;
-    ck_assert(!read_line(&settings, bad[_i].line));
-    ck_assert_msg(strncmp(diagnostics.lines[0], bad[_i].why, strlen(bad[_i].why)) == 0, "%s",
-                  diagnostics.lines[0]);
+    ck_assert(!read_line(&settings, invalid_lines[_i].line));
+    ck_assert_msg(
+        strncmp(diagnostics.lines[0], invalid_lines[_i].why, strlen(invalid_lines[_i].why)) == 0,
+        "%s", diagnostics.lines[0]);
     ck_assert_msg(strlen(diagnostics.lines[0]) > strlen("--value {}: "), "%s",
                   diagnostics.lines[0]);
     ck_assert_msg(strstr(diagnostics.lines[0], "secret") == NULL, "%s", diagnostics.lines[0]);
@@ -289,7 +292,7 @@ static bool has_event(const struct hook *hook, enum actor_event_type type)
     return (hook->events >> type & 1) != 0;
 }
 
-TEST(hooks_and_checks_are_of_each_group)
+TEST(hooks_and_health_checks_apply_to_each_group)
 {
     struct settings settings;
     ck_assert(read_line(&settings, "-g a -g b --on tag,untag=x --health y --on *=z"));
