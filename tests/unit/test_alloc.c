@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// No memory is allocated between a beacon's bytes and the answer's: decode, step, record and
-// encode. The linker puts the functions below in the place of malloc() and its kin.
+// Tests that handling a beacon allocates no memory, from the received bytes to the sent ones:
+// decoding, the engine's step, recording and encoding. The linker replaces malloc(), calloc() and
+// realloc() with the counting wrappers below.
 #include <stdlib.h>
 
 #include "core/engine.h"
@@ -41,7 +42,7 @@ void *__wrap_realloc(void *block, size_t size)
 
 static const char *const names[NODES] = {"gw-01", "gw-02", "gw-03", "gw-04", "gw-05"};
 
-static uint32_t draw(void *context)
+static uint32_t random_zero(void *context)
 {
     (void)context;
     return 0;
@@ -56,14 +57,14 @@ static struct engine *new_engine(void *memory, struct effects *fx)
         .enabled = true,
         .value = {(const uint8_t *)"\x01", 1},
         .capacity = ENGINE_NODES_MIN,
-        .get_random = draw,
+        .get_random = random_zero,
     };
     struct engine *engine = engine_init(memory, &config);
     engine_step(engine, &(struct input){.type = INPUT_LINK_UP}, fx);
     return engine;
 }
 
-// The next turn of five that take turns in order.
+// Encodes the beacon of the given turn, in a group of five nodes that send in rotation.
 static size_t make_beacon(int turn, uint8_t *packet)
 {
     struct message m = {.type = MESSAGE_PING, .node = name_of(names[turn % NODES])};
@@ -89,9 +90,9 @@ static unsigned encode_sends(const struct effects *fx)
 }
 
 static void step(struct engine *engine, struct recorder *recorder, const struct input *input,
-                 const struct received_packet *heard, struct effects *fx)
+                 const struct received_packet *received, struct effects *fx)
 {
-    recorder_begin(recorder, engine, input, heard);
+    recorder_begin(recorder, engine, input, received);
     engine_step(engine, input, fx);
     recorder_end(recorder, engine, fx);
 }
@@ -110,7 +111,7 @@ static unsigned run_timers(struct engine *engine, struct recorder *recorder, int
 
 CASE("alloc");
 
-TEST(a_beacon_allocates_nothing)
+TEST(handling_beacons_allocates_no_memory)
 {
     static struct effects fx;
     static struct message m;
@@ -123,12 +124,13 @@ TEST(a_beacon_allocates_nothing)
 
     allocations = 0;
     for (int turn = 0; turn < BEACONS; turn++) {
-        // The listener takes a turn of its own in each pause.
+        // The pause between these beacons is long enough for the node under test to send its own.
         int64_t now_ns = turn * pause_ns;
         struct input input = {.type = INPUT_MESSAGE, .now_ns = now_ns, .message = &m};
-        const struct received_packet heard = {.packet = packet, .len = make_beacon(turn, packet)};
-        decoded += codec_decode(packet, heard.len, &m) == DROP_NONE;
-        step(engine, recorder, &input, &heard, &fx);
+        const struct received_packet received = {.packet = packet,
+                                                 .len = make_beacon(turn, packet)};
+        decoded += codec_decode(packet, received.len, &m) == DROP_NONE;
+        step(engine, recorder, &input, &received, &fx);
         sends += encode_sends(&fx);
         sends += run_timers(engine, recorder, now_ns + pause_ns, &fx);
     }
@@ -140,7 +142,7 @@ TEST(a_beacon_allocates_nothing)
     free(memory);
 }
 
-// The counter counts, so that the test above can fail.
+// Without working wrappers, the test above could never fail.
 TEST(an_allocation_is_counted)
 {
     allocations = 0;

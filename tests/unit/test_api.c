@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The public calls as a careless program makes them: with NULL, in the wrong order, with strings
-// that never end, and without memory. Each refuses or does nothing, and whatever was there goes on.
-// The linker puts the functions below in the place of malloc() and its kin.
+// Tests that the public API survives NULL arguments, oversized strings and failed allocations, and
+// that it wipes passwords before it frees them. The linker replaces malloc(), calloc() and free()
+// with the wrappers below.
 #include "asyncactor/actor.h"
 #include "fake.h"
 #include "harness/test.h"
@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// --- Memory that fails once ----------------------------------------------------------------------
+// --- Allocation wrappers -------------------------------------------------------------------------
 
 // NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
 void *__real_malloc(size_t size);
@@ -22,40 +22,40 @@ void *__wrap_calloc(size_t count, size_t size);
 void __real_free(void *block);
 void __wrap_free(void *block);
 
-static int left = -1; // allocations until the one that fails; negative: none does
+static int allocations_until_failure = -1; // negative: no allocation fails
 
-static bool is_there(void)
+static bool may_allocate(void)
 {
-    return left < 0 || left-- != 0;
+    return allocations_until_failure < 0 || allocations_until_failure-- != 0;
 }
 
 void *__wrap_malloc(size_t size)
 {
-    return is_there() ? __real_malloc(size) : NULL;
+    return may_allocate() ? __real_malloc(size) : NULL;
 }
 
 void *__wrap_calloc(size_t count, size_t size)
 {
-    return is_there() ? __real_calloc(count, size) : NULL;
+    return may_allocate() ? __real_calloc(count, size) : NULL;
 }
 
 #define SECRET "a-secret-password"
-static bool is_searched; // what is freed
-static int found;
+static bool searches_freed_blocks; // for SECRET
+static int secrets_found;
 
 void __wrap_free(void *block)
 {
-    if (is_searched && block != NULL) {
-        found += memmem(block, malloc_usable_size(block), SECRET, strlen(SECRET)) != NULL;
+    if (searches_freed_blocks && block != NULL) {
+        secrets_found += memmem(block, malloc_usable_size(block), SECRET, strlen(SECRET)) != NULL;
     }
     __real_free(block);
 }
 // NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 
-// --- Tools ---------------------------------------------------------------------------------------
+// --- Helpers -------------------------------------------------------------------------------------
 
-static int take_all(struct actor_transport *transport, const char *topic, const void *bytes,
-                    size_t len, bool retain)
+static int accept_publish(struct actor_transport *transport, const char *topic, const void *bytes,
+                          size_t len, bool retain)
 {
     (void)transport;
     (void)topic;
@@ -65,7 +65,7 @@ static int take_all(struct actor_transport *transport, const char *topic, const 
     return 0;
 }
 
-static int announce_all(struct actor_transport *transport, const char *about)
+static int accept_announce(struct actor_transport *transport, const char *about)
 {
     (void)transport;
     (void)about;
@@ -78,8 +78,8 @@ static const struct actor_transport_ops fake = {
     .join = fake_join,
     .leave = fake_leave,
     .send = fake_send,
-    .publish = take_all,
-    .announce = announce_all,
+    .publish = accept_publish,
+    .announce = accept_announce,
     .close = fake_close,
 };
 
@@ -90,13 +90,13 @@ static void write_nothing(void *context, const char *text, size_t len)
     (void)len;
 }
 
-static void tell_nothing(void *context, const struct actor_reason *reason)
+static void ignore_reason(void *context, const struct actor_reason *reason)
 {
     (void)context;
     (void)reason;
 }
 
-// Everything that a program may do with a node, in one go; each call may lack memory.
+// Makes the calls that a program may make on a node. Any of them may run out of memory.
 static void use_node(struct actor_link *link, struct actor *actor)
 {
     const struct actor_event *event;
@@ -113,7 +113,7 @@ static void use_node(struct actor_link *link, struct actor *actor)
     actor_drained(actor);
     actor_tell(actor, "hello", 5);
     actor_hand_over(actor, "b");
-    actor_why(actor, tell_nothing, NULL);
+    actor_why(actor, ignore_reason, NULL);
     actor_record(actor, write_nothing, NULL);
     actor_peer_about(link, "b", text, sizeof text);
     actor_link_publish(link, "topic", "x", 1, false);
@@ -123,26 +123,27 @@ static void use_node(struct actor_link *link, struct actor *actor)
     }
 }
 
-// Check allocates too, so nothing is asserted before memory is there again.
-static bool is_sound = true;
+// Whether each failed constructor has left its result NULL. Check's assertions allocate too, so
+// this is asserted only when allocations work again.
+static bool failures_leave_null = true;
 
-// Returns whether the node could be made.
-static bool live(void)
+// Creates, uses and frees a node. Returns whether it could be created.
+static bool run_node_life_cycle(void)
 {
-    struct actor_link_config *to = actor_link_config_new();
+    struct actor_link_config *link_config = actor_link_config_new();
     struct actor_config *config = actor_config_new();
     struct actor_link *link = NULL;
     struct actor *actor = NULL;
-    actor_link_config_set_transport(to, &fake);
-    actor_link_config_set_url(to, "fake://h");
-    actor_link_config_set_name(to, "a");
+    actor_link_config_set_transport(link_config, &fake);
+    actor_link_config_set_url(link_config, "fake://h");
+    actor_link_config_set_name(link_config, "a");
     actor_config_set_value(config, "1");
     actor_config_set_recorded(config, true);
-    int error = actor_link_new(&link, to);
-    is_sound &= error == ACTOR_OK || link == NULL;
+    int error = actor_link_new(&link, link_config);
+    failures_leave_null &= error == ACTOR_OK || link == NULL;
     if (error == ACTOR_OK) {
         error = actor_new(&actor, link, config, actor_keep_event, NULL);
-        is_sound &= error == ACTOR_OK || actor == NULL;
+        failures_leave_null &= error == ACTOR_OK || actor == NULL;
     }
     if (error == ACTOR_OK) {
         use_node(link, actor);
@@ -150,7 +151,7 @@ static bool live(void)
     actor_free(actor);
     actor_link_free(link);
     actor_config_free(config);
-    actor_link_config_free(to);
+    actor_link_config_free(link_config);
     return error == ACTOR_OK;
 }
 
@@ -159,18 +160,19 @@ static bool live(void)
 FIXTURE(.timeout_s = 60);
 CASE("api");
 
-TEST(every_allocation_may_fail)
+// Each run fails a later allocation, until a run ends before it reaches that allocation.
+TEST(library_survives_the_failure_of_each_allocation)
 {
     int failed = 0, number = 0;
     json_set_alloc_funcs(__wrap_malloc, free);
     for (bool is_over = false; !is_over; number++) {
-        left = number;
-        failed += !live();
-        is_over = left >= 0; // there was none left to fail
-        left = -1;
+        allocations_until_failure = number;
+        failed += !run_node_life_cycle();
+        is_over = allocations_until_failure >= 0;
+        allocations_until_failure = -1;
     }
-    ck_assert(live());
-    ck_assert(is_sound);
+    ck_assert(run_node_life_cycle());
+    ck_assert(failures_leave_null);
     ck_assert_int_gt(number, 30);
     ck_assert_int_gt(failed, 5);
     json_set_alloc_funcs(malloc, free);
@@ -183,11 +185,11 @@ static void check_refused(const int *results, size_t count)
     }
 }
 
-TEST(null_is_no_setting)
+TEST(configuration_calls_refuse_null_arguments)
 {
     struct actor_link *link;
     struct actor *actor;
-    struct actor_link_config *to = actor_link_config_new();
+    struct actor_link_config *link_config = actor_link_config_new();
     struct actor_config *config = actor_config_new();
     const int results[] = {
         actor_link_config_set_name(NULL, "a"),
@@ -203,17 +205,17 @@ TEST(null_is_no_setting)
         actor_link_config_set_hold(NULL, true),
         actor_link_config_set_keepalive(NULL, 5),
         actor_link_config_set_tag(NULL, "a", "b"),
-        actor_link_config_set_tag(to, NULL, "b"),
-        actor_link_config_set_tag(to, "a", NULL),
+        actor_link_config_set_tag(link_config, NULL, "b"),
+        actor_link_config_set_tag(link_config, "a", NULL),
         actor_link_config_set_transport(NULL, &fake),
-        actor_link_config_set_transport(to, NULL),
-        actor_link_config_set_name(to, NULL),
-        actor_link_config_set_url(to, NULL),
-        actor_link_config_set_prefix(to, NULL),
-        actor_link_config_set_client_id(to, NULL),
+        actor_link_config_set_transport(link_config, NULL),
+        actor_link_config_set_name(link_config, NULL),
+        actor_link_config_set_url(link_config, NULL),
+        actor_link_config_set_prefix(link_config, NULL),
+        actor_link_config_set_client_id(link_config, NULL),
         actor_link_config_check(NULL),
-        actor_link_new(&link, to), // it was refused what it should have
-        actor_link_new(NULL, to),
+        actor_link_new(&link, link_config), // fails because of the refused settings above
+        actor_link_new(NULL, link_config),
         actor_link_new(&link, NULL),
         actor_config_set_group(NULL, "a"),
         actor_config_set_group(config, NULL),
@@ -226,10 +228,10 @@ TEST(null_is_no_setting)
     };
     check_refused(results, sizeof results / sizeof *results);
     actor_config_free(config);
-    actor_link_config_free(to);
+    actor_link_config_free(link_config);
 }
 
-TEST(null_is_no_link_and_no_actor)
+TEST(calls_on_a_null_link_or_actor_are_refused)
 {
     const struct actor_event *event;
     struct actor_config *config = actor_config_new();
@@ -267,7 +269,7 @@ TEST(null_is_no_link_and_no_actor)
     actor_config_free(config);
 }
 
-TEST(null_has_nothing)
+TEST(calls_without_an_error_code_ignore_null_and_return_empty_results)
 {
     struct actor_times times;
     uint32_t total = 5;
@@ -283,7 +285,7 @@ TEST(null_has_nothing)
     actor_link_set_log_level(NULL, ACTOR_LOG_DEBUG);
     actor_free(NULL);
     actor_next_params(NULL, NULL);
-    actor_why(NULL, tell_nothing, NULL);
+    actor_why(NULL, ignore_reason, NULL);
     actor_keep_event(NULL, NULL, NULL);
     ck_assert_str_ne(actor_link_config_why(NULL), "");
     ck_assert_str_ne(actor_config_why(NULL), "");
@@ -304,63 +306,64 @@ TEST(null_has_nothing)
                       0);
 }
 
-TEST(a_string_without_end_is_refused)
+TEST(oversized_string_is_refused)
 {
     enum { OVERSIZE = 1 << 20 };
     char *text = malloc(OVERSIZE);
-    struct actor_link_config *to = actor_link_config_new();
+    struct actor_link_config *link_config = actor_link_config_new();
     struct actor_config *config = actor_config_new();
     memset(text, 'a', OVERSIZE - 1);
     text[OVERSIZE - 1] = '\0';
-    int (*const of_link[])(struct actor_link_config *, const char *) = {
+    int (*const link_setters[])(struct actor_link_config *, const char *) = {
         actor_link_config_set_name, actor_link_config_set_url,       actor_link_config_set_prefix,
         actor_link_config_set_ca,   actor_link_config_set_client_id, actor_link_config_set_keys};
-    for (size_t i = 0; i < sizeof of_link / sizeof *of_link; i++) {
-        ck_assert_int_eq(of_link[i](to, text), ACTOR_EINVAL);
-        ck_assert_uint_lt(strlen(actor_link_config_why(to)), 512);
+    for (size_t i = 0; i < sizeof link_setters / sizeof *link_setters; i++) {
+        ck_assert_int_eq(link_setters[i](link_config, text), ACTOR_EINVAL);
+        ck_assert_uint_lt(strlen(actor_link_config_why(link_config)), 512);
     }
-    ck_assert_int_eq(actor_link_config_set_login(to, text, text), ACTOR_EINVAL);
-    ck_assert_int_eq(actor_link_config_set_tag(to, text, text), ACTOR_EINVAL);
+    ck_assert_int_eq(actor_link_config_set_login(link_config, text, text), ACTOR_EINVAL);
+    ck_assert_int_eq(actor_link_config_set_tag(link_config, text, text), ACTOR_EINVAL);
     ck_assert_int_eq(actor_config_set_group(config, text), ACTOR_EINVAL);
     ck_assert_int_eq(actor_config_set_value(config, text), ACTOR_EINVAL);
     text[0] = text[OVERSIZE - 2] = '"';
     ck_assert_int_eq(actor_config_set_value(config, text), ACTOR_EINVAL);
     actor_config_free(config);
-    actor_link_config_free(to);
+    actor_link_config_free(link_config);
     free(text);
 }
 
-// Wherever a password was copied it is wiped before that memory is used for something else. The
-// broker and the agent are not there, and so are asked for again and again.
-static const char *const places[] = {
+// Each copy of a password must be wiped before its memory is freed. Nothing listens at these
+// addresses, so the link only attempts to connect.
+static const char *const urls_with_password[] = {
     "mqtt://me:" SECRET "@127.0.0.1:1",
     "serf://:" SECRET "@127.0.0.1:1",
 };
 
-// Valgrind, which runs with CK_FORK=no, forbids this test to read all of the memory.
+// The test reads whole blocks, including their uninitialized bytes. Valgrind would report that, and
+// `needs_fork` leaves the test out of its run, which has CK_FORK=no.
 TEST(passwords_are_wiped, .loops = 2, .needs_fork = true)
 {
-    const char *user = _i == 0 ? "me" : NULL; // an agent knows keys alone
+    const char *user = _i == 0 ? "me" : NULL; // Serf has a key, but no user name
     if (actor_transport_find(_i == 0 ? "mqtt" : "serf") == NULL) {
-        return; // this build has none
+        return; // this build lacks the transport
     }
-    is_searched = true;
+    searches_freed_blocks = true;
     __wrap_free(strdup("freed with " SECRET));
-    ck_assert_int_eq(found, 1); // so it would be found
-    found = 0;
+    ck_assert_int_eq(secrets_found, 1); // the search works
+    secrets_found = 0;
     for (int is_login = 0; is_login < 2; is_login++) {
-        struct actor_link_config *to = actor_link_config_new();
+        struct actor_link_config *link_config = actor_link_config_new();
         struct actor_link *link;
-        ck_assert_int_eq(actor_link_config_set_url(to, places[_i]), ACTOR_OK);
+        ck_assert_int_eq(actor_link_config_set_url(link_config, urls_with_password[_i]), ACTOR_OK);
         if (is_login) {
-            ck_assert_int_eq(actor_link_config_set_login(to, user, SECRET), ACTOR_OK);
-            ck_assert_int_eq(actor_link_config_set_login(to, user, "x"), ACTOR_OK);
+            ck_assert_int_eq(actor_link_config_set_login(link_config, user, SECRET), ACTOR_OK);
+            ck_assert_int_eq(actor_link_config_set_login(link_config, user, "x"), ACTOR_OK);
         }
-        ck_assert_int_eq(actor_link_new(&link, to), ACTOR_OK);
+        ck_assert_int_eq(actor_link_new(&link, link_config), ACTOR_OK);
         actor_link_dispatch(link);
         actor_link_free(link);
-        actor_link_config_free(to);
+        actor_link_config_free(link_config);
     }
-    is_searched = false;
-    ck_assert_int_eq(found, 0);
+    searches_freed_blocks = false;
+    ck_assert_int_eq(secrets_found, 0);
 }

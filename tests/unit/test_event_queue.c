@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Events that wait for a program: whole copies, in their order, and of one that does not come in
-// time never a tag without its untag.
+// Tests the queue in which events wait until a program fetches them. The queue keeps complete
+// copies, in order. If the program is too slow, the queue drops events, but never so that the
+// program sees the start of a turn (`tag`) without its end (`untag` or `detag`).
 #include "harness/test.h"
 #include "lib/link/event_queue.h"
 
@@ -20,7 +21,7 @@ static void tear_down(void)
     event_queue_close(&event_queue);
 }
 
-static void put(const char *group, enum actor_event_type type, int64_t until_ns)
+static void push(const char *group, enum actor_event_type type, int64_t until_ns)
 {
     const struct actor_event event = {
         .type = type, .group = group, .node = "a", .until_ns = until_ns};
@@ -36,7 +37,7 @@ static bool is_readable(void)
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("mailbox");
 
-TEST(an_event_is_kept_whole)
+TEST(queued_event_is_a_deep_copy)
 {
     char reason[] = "end", first[] = "b", second[] = "a";
     const char *names[] = {first, second};
@@ -61,11 +62,11 @@ TEST(an_event_is_kept_whole)
     ck_assert_ptr_null(event_queue_pop(&event_queue));
 }
 
-TEST(a_descriptor_tells_that_events_wait)
+TEST(descriptor_is_readable_while_events_wait_and_after_the_end)
 {
     ck_assert(!is_readable());
-    put("g", ACTOR_EVENT_PING, 0);
-    put("g", ACTOR_EVENT_PING, 0);
+    push("g", ACTOR_EVENT_PING, 0);
+    push("g", ACTOR_EVENT_PING, 0);
     ck_assert(is_readable());
     event_queue_pop(&event_queue);
     ck_assert(is_readable());
@@ -75,26 +76,27 @@ TEST(a_descriptor_tells_that_events_wait)
     ck_assert(is_readable());
 }
 
-TEST(what_says_nothing_of_roles_goes_first)
+TEST(full_queue_drops_informational_events_before_role_events)
 {
-    put("g", ACTOR_EVENT_TAG, 5);
+    push("g", ACTOR_EVENT_TAG, 5);
     for (int i = 0; i < 2 * EVENT_QUEUE_MAX; i++) {
-        put("g", ACTOR_EVENT_PING, i);
+        push("g", ACTOR_EVENT_PING, i);
     }
-    put("g", ACTOR_EVENT_UNTAG, 0);
+    push("g", ACTOR_EVENT_UNTAG, 0);
     ck_assert_uint_eq(event_queue.count, EVENT_QUEUE_MAX);
     ck_assert_int_eq(event_queue_pop(&event_queue)->type, ACTOR_EVENT_TAG);
     const struct actor_event *event = event_queue_pop(&event_queue);
-    ck_assert_int_eq(event->until_ns, EVENT_QUEUE_MAX + 2); // the oldest have gone
+    ck_assert_int_eq(event->until_ns, EVENT_QUEUE_MAX + 2); // the oldest were dropped
     while (event->type == ACTOR_EVENT_PING) {
         event = event_queue_pop(&event_queue);
     }
     ck_assert_int_eq(event->type, ACTOR_EVENT_UNTAG);
-    ck_assert_uint_eq(event->skipped, 1); // before the last one
+    ck_assert_uint_eq(event->skipped, 1); // one event was dropped to make room for this one
 }
 
-// Two groups, of which this node has the turn again and again, and the program sees some of it.
-TEST(a_tag_is_never_without_its_untag)
+// This node takes turn after turn in two groups, and the program reads too slowly to see all
+// events.
+TEST(overflow_never_separates_a_tag_from_its_end)
 {
     static const char *const groups[] = {"g", "h"};
     int holds[] = {0, 0}, seen = 0, skipped = 0;
@@ -102,7 +104,7 @@ TEST(a_tag_is_never_without_its_untag)
     for (int i = 0; i < 20 * EVENT_QUEUE_MAX; i++) {
         enum actor_event_type types[] = {ACTOR_EVENT_TAG, ACTOR_EVENT_RENEW, ACTOR_EVENT_RENEW,
                                          i % 8 < 4 ? ACTOR_EVENT_UNTAG : ACTOR_EVENT_DETAG};
-        put(groups[i / 4 % 2], types[i % 4], i % 4 < 3 ? i + 1 : 0);
+        push(groups[i / 4 % 2], types[i % 4], i % 4 < 3 ? i + 1 : 0);
         ck_assert_uint_le(event_queue.count, EVENT_QUEUE_MAX);
         const struct actor_event *event = i % 7 == 0 ? event_queue_pop(&event_queue) : NULL;
         while (event != NULL) {
@@ -121,13 +123,13 @@ TEST(a_tag_is_never_without_its_untag)
     ck_assert_int_gt(skipped, 0);
 }
 
-// Each group has at most so much to say that a program has to see.
-TEST(many_groups_need_more)
+// The limit is soft. Each of the 700 groups keeps up to two events that its program must see.
+TEST(queue_keeps_at_most_two_role_events_for_each_of_many_groups)
 {
     char group[16];
     for (int i = 0; i < 5 * EVENT_QUEUE_MAX; i++) {
         snprintf(group, sizeof group, "%d", i % 700);
-        put(group, i / 700 % 2 == 0 ? ACTOR_EVENT_UNTAG : ACTOR_EVENT_TAG, 1);
+        push(group, i / 700 % 2 == 0 ? ACTOR_EVENT_UNTAG : ACTOR_EVENT_TAG, 1);
     }
     ck_assert_uint_le(event_queue.count, 2 * 700);
     ck_assert_uint_ge(event_queue.count, 700);

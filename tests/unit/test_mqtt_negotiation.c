@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Tests what is asked of a broker after each refusal, and for how long that is remembered.
+// Tests which options a node requests in its next MQTT connection attempt, after a broker has
+// refused an attempt or has not responded, and how long it remembers a broker's limits. The
+// fallbacks are MQTT 3.1.1 instead of MQTT 5, and a connection without a will, the message that the
+// broker publishes when the connection is lost.
+//
+// No broker takes part: the tests report each outcome to the negotiation themselves. Each test
+// starts with a first attempt at the time of one minute, with a keepalive of 60 s.
 
 #include "harness/test.h"
 #include "transports/mqtt/negotiation.h"
@@ -17,7 +23,7 @@ static void set_up(void)
     mqtt_negotiation_begin(&negotiation, minute_ns);
 }
 
-static void take(void)
+static void accept_promptly(void)
 {
     char text[256];
     mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
@@ -26,30 +32,32 @@ static void take(void)
 FIXTURE(.set_up = set_up);
 CASE("terms");
 
-TEST(mqtt_5_is_asked_for_again_ten_minutes_later, .first = UNANSWERED, .loops = 2 - UNANSWERED)
+// In run 0 the broker does not respond. In run 1 it refuses the version with MQTT 3.1.1's code 1.
+TEST(mqtt_5_is_tried_again_ten_minutes_after_a_fallback, .first = UNANSWERED,
+     .loops = 2 - UNANSWERED)
 {
     ck_assert_ptr_nonnull(mqtt_negotiation_refused(&negotiation, _i));
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1);
-    take();
+    accept_promptly();
     mqtt_negotiation_begin(&negotiation, 11 * minute_ns);
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1);
     mqtt_negotiation_begin(&negotiation, 11 * minute_ns + 1);
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_5);
 }
 
-// It hangs, or is about to end.
-TEST(one_that_has_spoken_mqtt_5_is_asked_for_it_again_when_it_is_silent)
+// A broker that has accepted MQTT 5 and then is silent probably hangs, or is shutting down. After
+// three attempts, however, another broker may have taken its place.
+TEST(broker_that_accepted_mqtt_5_gets_three_attempts_before_the_fallback)
 {
-    take();
+    accept_promptly();
     ck_assert_ptr_null(mqtt_negotiation_refused(&negotiation, UNANSWERED));
     ck_assert_ptr_null(mqtt_negotiation_refused(&negotiation, UNANSWERED));
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_5);
-    ck_assert_ptr_nonnull(
-        mqtt_negotiation_refused(&negotiation, UNANSWERED)); // it may be another by now
+    ck_assert_ptr_nonnull(mqtt_negotiation_refused(&negotiation, UNANSWERED));
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1);
 }
 
-TEST(limits_that_were_found_out_are_forgotten_then)
+TEST(learned_limits_are_forgotten_after_ten_minutes)
 {
     struct mqtt_limits limits = {.packet_max = 4096, .retains = true};
     ck_assert(mqtt_negotiation_learn_limit(&negotiation, REFUSED_RETAINED, 0));
@@ -65,7 +73,7 @@ TEST(limits_that_were_found_out_are_forgotten_then)
     ck_assert_uint_eq(limits.packet_max, 4096);
 }
 
-TEST(a_larger_limit_changes_no_smaller_one)
+TEST(learned_packet_limit_does_not_raise_a_smaller_one)
 {
     struct mqtt_limits limits = {.packet_max = 100};
     ck_assert(mqtt_negotiation_learn_limit(&negotiation, TOO_LARGE, 1000));
@@ -74,8 +82,9 @@ TEST(a_larger_limit_changes_no_smaller_one)
     ck_assert_uint_eq(limits.packet_max, 100);
 }
 
-// So a wrong port is told of as well.
-TEST(one_that_never_answers_is_told_of_after_each_round)
+// NULL means that the caller must report the failure. That happens once both versions have been
+// tried, so that the user also learns of a wrong port.
+TEST(silent_broker_is_reported_after_both_versions_and_then_tried_without_a_will)
 {
     ck_assert_ptr_nonnull(mqtt_negotiation_refused(&negotiation, UNANSWERED));
     ck_assert_ptr_null(mqtt_negotiation_refused(&negotiation, UNANSWERED));
@@ -85,8 +94,9 @@ TEST(one_that_never_answers_is_told_of_after_each_round)
     ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_NONE);
 }
 
-// Many may ask it at once. One that does not know MQTT 5 is asked in 3.1.1 as soon as ever.
-TEST(a_silent_one_gets_more_time)
+// A silent broker may be overloaded by many clients. The timeout grows only after both versions
+// have been tried, so that it does not delay the fallback to MQTT 3.1.1.
+TEST(timeout_doubles_for_a_silent_broker_and_resets_after_a_success)
 {
     static const int timeout_s[] = {3, 3, 6, 6, 12, 12, 24, 24, 24};
     for (size_t i = 0; i < sizeof timeout_s / sizeof *timeout_s; i++) {
@@ -95,12 +105,13 @@ TEST(a_silent_one_gets_more_time)
         mqtt_negotiation_refused(&negotiation, UNANSWERED);
         mqtt_negotiation_begin(&negotiation, minute_ns);
     }
-    take();
+    accept_promptly();
     mqtt_negotiation_begin(&negotiation, minute_ns);
     ck_assert_int_eq(negotiation.connect_params.timeout_s, 3);
 }
 
-TEST(a_busy_one_is_asked_for_all_again)
+// A slow success after unanswered attempts shows that the broker was busy, and may support more.
+TEST(busy_broker_is_asked_for_mqtt_5_and_a_will_again)
 {
     char text[256];
     for (int i = 0; i < 5; i++) {
@@ -116,10 +127,10 @@ TEST(a_busy_one_is_asked_for_all_again)
     ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_EMPTY);
     mqtt_negotiation_refused(&negotiation, UNANSWERED);
     mqtt_negotiation_begin(&negotiation, minute_ns);
-    ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1); // unless it is silent again
+    ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1); // the fallback still works
 }
 
-TEST(only_a_shorter_keepalive_is_taken_over)
+TEST(keepalive_of_the_broker_is_adopted_only_if_it_is_shorter)
 {
     ck_assert(!mqtt_negotiation_shorten_keepalive(&negotiation, 0));
     ck_assert(!mqtt_negotiation_shorten_keepalive(&negotiation, 61));
@@ -128,7 +139,7 @@ TEST(only_a_shorter_keepalive_is_taken_over)
     ck_assert(!mqtt_negotiation_shorten_keepalive(&negotiation, 10));
 }
 
-TEST(the_log_hears_of_each_thing_once)
+TEST(missing_mqtt_5_support_is_logged_once)
 {
     char text[256];
     mqtt_negotiation_refused(&negotiation, REFUSED_VERSION);
