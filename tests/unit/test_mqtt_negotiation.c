@@ -130,6 +130,22 @@ TEST(busy_broker_is_asked_for_mqtt_5_and_a_will_again)
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1); // the fallback still works
 }
 
+TEST(second_connection_doubles_its_timeout_after_each_silence, .first = MQTT_3_1_1,
+     .loops = MQTT_5 + 1 - MQTT_3_1_1)
+{
+    static const int timeout_s[] = {3, 6, 12, 24, 24};
+    struct mqtt_negotiation second;
+    negotiation.connect_params.version = (enum mqtt_version)_i;
+    mqtt_negotiation_init(&second, 60);
+    for (size_t i = 0; i < sizeof timeout_s / sizeof *timeout_s; i++) {
+        mqtt_negotiation_follow(&second, &negotiation);
+        mqtt_negotiation_begin(&second, minute_ns);
+        ck_assert_int_eq(second.connect_params.version, _i);
+        ck_assert_int_eq(second.connect_params.timeout_s, timeout_s[i]);
+        mqtt_negotiation_refused(&second, UNANSWERED);
+    }
+}
+
 TEST(keepalive_of_the_broker_is_adopted_only_if_it_is_shorter)
 {
     ck_assert(!mqtt_negotiation_shorten_keepalive(&negotiation, 0));

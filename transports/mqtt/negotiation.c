@@ -41,6 +41,7 @@ void mqtt_negotiation_set_plain(struct mqtt_negotiation *negotiation, bool has_w
 void mqtt_negotiation_follow(struct mqtt_negotiation *negotiation,
                              const struct mqtt_negotiation *first)
 {
+    negotiation->is_second = true;
     negotiation->connect_params.version = first->connect_params.version;
     negotiation->connect_params.keepalive_s = first->connect_params.keepalive_s;
     negotiation->refuses_retained |= first->refuses_retained;
@@ -144,11 +145,12 @@ static const char *fall_back_after_silence(struct mqtt_negotiation *negotiation)
 }
 
 // Doubles the timeout only when MQTT 5 is retried, so that the first fallback to 3.1.1 comes
-// quickly.
-static void extend_timeout(struct mqtt_connect_params *connect_params)
+// quickly. A second connection never falls back, so each of its attempts is a retry.
+static void extend_timeout(struct mqtt_negotiation *negotiation)
 {
+    struct mqtt_connect_params *connect_params = &negotiation->connect_params;
     int more_s = 2 * connect_params->timeout_s;
-    if (connect_params->version == MQTT_5) {
+    if (connect_params->version == MQTT_5 || negotiation->is_second) {
         connect_params->timeout_s = more_s < TIMEOUT_MAX_S ? more_s : TIMEOUT_MAX_S;
     }
 }
@@ -197,7 +199,7 @@ const char *mqtt_negotiation_refused(struct mqtt_negotiation *negotiation, int r
 {
     if (reason == 0) {
         const char *next = fall_back_after_silence(negotiation);
-        extend_timeout(&negotiation->connect_params);
+        extend_timeout(negotiation);
         return next;
     }
     negotiation->unanswered = 0;

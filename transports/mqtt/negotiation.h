@@ -52,6 +52,7 @@ struct mqtt_negotiation {
     bool is_busy;
     bool has_will_worked; // the last successful connect had a will
     bool wants_no_will;
+    bool is_second;     // each connect takes its version from another connection
     bool has_v5_worked; // MQTT 5 has worked during this process's lifetime
     // MQTT 5 was given up because of a broker bug, and no MQTT 3.1.1 connect has succeeded yet.
     bool is_downgraded;
@@ -80,7 +81,7 @@ void mqtt_negotiation_begin(struct mqtt_negotiation *negotiation, int64_t now_ns
 bool mqtt_negotiation_shorten_keepalive(struct mqtt_negotiation *negotiation, int keepalive_s);
 
 // Chooses the options for the next connect after the broker has refused one (`reason` > 0) or has
-// not responded (`reason` is 0). The timeout grows with each retry of MQTT 5, because a silent
+// not responded (`reason` is 0). The timeout grows with each retry of a version, because a silent
 // broker may be overloaded.
 // Returns a log message about the fallback, or "" if there is nothing new to log. Returns NULL if
 // no fallback is left; the caller must then report the failure.
