@@ -35,12 +35,12 @@ class Proxy:
     """Forwards what comes to its port. While it is cut nothing passes, not even that a side has
     closed; what is sent waits."""
 
-    def __init__(self, port: int) -> None:
+    def __init__(self, port: int, address: tuple[str, int] = ("127.0.0.1", 0)) -> None:
         self.broker_port = port
         self.flows = threading.Event()
         self.flows.set()
         self.pairs: list[Pair] = []
-        self.server = socket.create_server(("127.0.0.1", 0))
+        self.server = socket.create_server(address)
         threading.Thread(target=self.accept, daemon=True).start()
 
     @property

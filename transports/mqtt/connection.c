@@ -335,12 +335,19 @@ static uint64_t delay_while_away(struct actor_transport *transport, bool was_rea
                                                             : backoff_take_ms(&transport->retry);
 }
 
-// Returns the retry delay after the broker refused a connect. "Server unavailable" (code 3 in MQTT
-// 3.1.1) is retried soon, because some brokers listen before they are ready.
+// Returns the retry delay after the broker refused a connect.
 static uint64_t delay_after_refusal(struct actor_transport *transport, int code)
 {
-    bool is_starting = code == 3 || code == MQTTREASONCODE_SERVER_UNAVAILABLE;
-    return is_starting ? delay_while_away(transport, true, false) : RETRY_REFUSED_MS;
+    // Some brokers listen before they are ready. Code 3 is "Server unavailable" in MQTT 3.1.1.
+    if (code == 3 || code == MQTTREASONCODE_SERVER_UNAVAILABLE) {
+        return delay_while_away(transport, true, false);
+    }
+    // A holder keeps its role only if it is back before its lease ends (rule L9).
+    if (mqtt_is_transient_refusal(code) &&
+        uv_now(transport->config.loop) < transport->hold_end_ms) {
+        return backoff_take_ms(&transport->retry);
+    }
+    return RETRY_REFUSED_MS;
 }
 
 // Schedules the next attempt after a failed connect, and reports the failure to the host. A quick
@@ -450,6 +457,9 @@ void mqtt_connection_lost(struct actor_transport *transport, const struct mqtt_i
     char reason[HOST_REASON_MAX];
     mqtt_negotiation_learn_limit(&transport->negotiation, item->code, 0);
     mqtt_describe_loss(item->code, reason, sizeof reason);
+    if (!transport->is_plain && mqtt_presence_holds(transport->presence)) {
+        transport->hold_end_ms = uv_now(transport->config.loop) + HOLD_RETRIES_MS;
+    }
     if (mqtt_guard_lost(&transport->guard, item->code)) {
         disconnect(transport);
         mqtt_connection_set_state(transport, WAITING, RETRY_FIRST_MS);

@@ -21,6 +21,7 @@ enum {
     RETRY_FIRST_MS = 100,         // initial backoff, doubled after each failure
     RESTART_MS = 3000,            // duration of fast retries after the connection is lost
     RESTART_POLL_MS = 150,        // interval of those fast retries, which keep an outage short
+    HOLD_RETRIES_MS = 23000,      // a holder's lease may outlast a connection by this long
     RETRY_LIMITS_MS = 60000,      // retry delay after an error that needs higher broker limits
     STABLE_CONNECTION_MS = 10000, // minimum lifetime of a connection that resets the backoff
     FLAP_FIRST_MS = 1000,     // initial reconnect delay after two short-lived connections in a row
@@ -104,6 +105,7 @@ struct actor_transport {
     int flap_count;              // short-lived connections in a row
     int probe_fd;                // socket of the TCP test in state PROBING; otherwise -1
     uint64_t restart_end_ms;     // uv_now() time at which fast retries end; see RESTART_MS
+    uint64_t hold_end_ms;        // uv_now() time; see HOLD_RETRIES_MS, the longest default lease
     int early_packets;         // received from other nodes since the subscription began; saturates
     int arrivals;              // new presence messages in that time, up to ARRIVALS_MAX
     uint64_t ms_per_arrival;   // how long each of them delays this node; random

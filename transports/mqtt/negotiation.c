@@ -91,6 +91,20 @@ bool mqtt_is_login_refusal(int reason)
            reason == MQTTREASONCODE_NOT_AUTHORIZED;
 }
 
+bool mqtt_is_server_refusal(int reason)
+{
+    return reason == 3 || reason == MQTTREASONCODE_SERVER_UNAVAILABLE ||
+           reason == MQTTREASONCODE_SERVER_BUSY || reason == MQTTREASONCODE_USE_ANOTHER_SERVER ||
+           reason == MQTTREASONCODE_SERVER_MOVED;
+}
+
+// A quota may still count the connection that was just lost.
+bool mqtt_is_transient_refusal(int reason)
+{
+    return mqtt_is_server_refusal(reason) || reason == MQTTREASONCODE_CONNECTION_RATE_EXCEEDED ||
+           reason == MQTTREASONCODE_QUOTA_EXCEEDED;
+}
+
 // Returns whether the reason code says that the broker rejects the contents of the CONNECT packet.
 // MQTT 3.1.1 defines no such code.
 static bool is_about_packet(int reason)

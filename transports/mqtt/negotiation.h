@@ -115,6 +115,10 @@ void mqtt_negotiation_merge_limits(const struct mqtt_negotiation *negotiation,
 // MQTT 3.1.1, 128 and above to MQTT 5.
 bool mqtt_is_version_refusal(int reason);
 bool mqtt_is_login_refusal(int reason);
+// Returns whether a CONNACK code says that this server takes no clients now, though another may.
+bool mqtt_is_server_refusal(int reason);
+// Returns whether a refusal may end by itself within seconds.
+bool mqtt_is_transient_refusal(int reason);
 
 // Reason codes for connections that the worker thread closes itself.
 enum {

@@ -97,6 +97,19 @@ void mqtt_connect_record_result(struct mqtt_addresses *addresses, bool has_answe
 {
     addresses->works = has_answered;
     addresses->chosen += !has_answered;
+    addresses->refusals = 0;
+}
+
+void mqtt_connect_record_refusal(struct mqtt_addresses *addresses, bool is_about_server)
+{
+    if (!is_about_server) {
+        addresses->refusals = 0;
+        return;
+    }
+    // A broker that is starting refuses a few connects too, and its other address may be dead.
+    if (++addresses->refusals >= MQTT_REFUSALS_MAX) {
+        mqtt_connect_record_result(addresses, false);
+    }
 }
 
 static bool is_in_network(const char *host, const char *network, int bits)

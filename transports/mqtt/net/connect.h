@@ -10,7 +10,7 @@
 
 struct addrinfo;
 
-enum { MQTT_ADDRESSES_MAX = 16, MQTT_PROBE_MS = 1000 };
+enum { MQTT_ADDRESSES_MAX = 16, MQTT_PROBE_MS = 1000, MQTT_REFUSALS_MAX = 6 };
 
 struct mqtt_address {
     struct sockaddr_storage socket;
@@ -22,7 +22,8 @@ struct mqtt_addresses {
     struct mqtt_address list[MQTT_ADDRESSES_MAX]; // IPv4 addresses first, as Paho prefers them
     size_t count;
     size_t chosen;
-    bool works; // the last connect to the chosen address succeeded
+    bool works;   // the last connect to the chosen address succeeded
+    int refusals; // consecutive refusals that another server might not give
 };
 
 // Replaces the list by the result of a lookup, which it frees.
@@ -39,6 +40,9 @@ int mqtt_connect_choose_address(struct mqtt_addresses *addresses, bool any);
 bool mqtt_connect_is_choice_implied(const struct mqtt_addresses *addresses);
 // Records the outcome of a connect. If the broker did not respond, moves on to the next address.
 void mqtt_connect_record_result(struct mqtt_addresses *addresses, bool has_answered);
+// Records a refused connect. After MQTT_REFUSALS_MAX in a row that concern only the server, and not
+// this client, moves on to the next address.
+void mqtt_connect_record_refusal(struct mqtt_addresses *addresses, bool is_about_server);
 
 // Returns whether no_proxy, or else NO_PROXY, lists the broker: as "*", as a host or a domain with
 // an optional port, or as a network such as 10.0.0.0/8 that contains a numeric `host`.
