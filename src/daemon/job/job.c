@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "job.h"
 
-#include "base/os/path.h"
 #include "daemon/base/log.h"
 #include "daemon/config/job_settings.h"
 #include "daemon/hooks/child.h"
+#include "job_program.h"
 #include "private_socket.h"
 
 #include <errno.h>
@@ -15,13 +15,12 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
 
-enum { NOT_EXECUTABLE = 126, NOT_FOUND = 127, RUNNER_WORDS_MAX = 6 };
+enum { RUNNER_WORDS_MAX = 6 };
 
 static struct {
     pid_t runner; // 0: none, or it has ended
@@ -32,60 +31,6 @@ static struct {
     char path[PRIVATE_SOCKET_PATH_BYTES];
 } job;
 
-// --- The program ---------------------------------------------------------------------------------
-
-// Returns 0, or the error with which an exec of this file would fail.
-static int probe_file(const char *path)
-{
-    struct stat status;
-    if (stat(path, &status) != 0 || access(path, X_OK) != 0) {
-        return errno == ENOTDIR ? ENOENT : errno;
-    }
-    return S_ISREG(status.st_mode) ? 0 : EACCES;
-}
-
-// Searches as execvp(3) does, for which an empty entry is the working directory.
-static int find_program(const char *name, char path[PATH_MAX])
-{
-    if (strchr(name, '/') != NULL || name[0] == '\0') {
-        snprintf(path, PATH_MAX, "%s", name);
-        return probe_file(name);
-    }
-
-    const char *at = getenv("PATH");
-    int error = ENOENT;
-    for (at = at != NULL ? at : "/bin:/usr/bin";; at++) {
-        int len = (int)strcspn(at, ":");
-        snprintf(path, PATH_MAX, "%.*s%s/%s", len, at, len == 0 ? "." : "", name);
-        if (probe_file(path) == 0) {
-            return 0;
-        }
-        if (access(path, F_OK) == 0) {
-            error = EACCES;
-        }
-        at += len;
-        if (*at == '\0') {
-            return error;
-        }
-    }
-}
-
-int job_check_program(const struct settings *settings)
-{
-    char path[PATH_MAX];
-    if (settings->command == NULL) {
-        return 0;
-    }
-    int error = find_program(settings->command[0], path);
-    const char *cause = error != 0 ? strerror(error) : path_program_defect(path);
-    if (cause == NULL) {
-        return 0;
-    }
-    log_printf(ACTOR_LOG_ERROR, "cannot run %s: %s; correct the command, or install the program",
-               printable_text(settings->command[0]).text, cause);
-    return error == 0 || error == ENOENT ? NOT_FOUND : NOT_EXECUTABLE;
-}
-
 // --- The start -----------------------------------------------------------------------------------
 
 static bool find_actorctl(char path[PATH_MAX])
@@ -94,7 +39,7 @@ static bool find_actorctl(char path[PATH_MAX])
     const char *slash =
         readlink("/proc/self/exe", self, sizeof self - 1) > 0 ? strrchr(self, '/') : NULL;
     snprintf(path, PATH_MAX, "%.*sactorctl", slash != NULL ? (int)(slash + 1 - self) : 0, self);
-    int error = slash != NULL ? probe_file(path) : errno;
+    int error = slash != NULL ? job_probe_file(path) : errno;
     if (error != 0) {
         log_printf(ACTOR_LOG_ERROR, "cannot run %s: %s; install it beside actord, and mount /proc",
                    printable_text(path).text, strerror(error));

@@ -8,10 +8,6 @@
 
 #include <signal.h>
 
-// Returns 0 if the job's program can be run or there is no job. Otherwise logs the cause, and
-// returns the exit status that a shell would.
-int job_check_program(const struct settings *settings);
-
 // Chooses the node's name, opens the socket and starts the runner, with the signal mask `mask`.
 // Call before the agent changes its environment, limits or signal handlers, all of which the
 // command inherits. Returns 0 or an exit status.
