@@ -459,8 +459,8 @@ TEST(sentences_are_valid_text_of_limited_length, .loops = 4)
 // --- Time ----------------------------------------------------------------------------------------
 
 // One character a second. Input: "." no cause, "l" no leader, "s" no standby, "k" a wrong key,
-// "b" a service that is starting, "d" a difference, and " " no update. Output: the first letter of
-// the level. The delay is 3 s, and 6 s for an election.
+// "b" a service that is starting, "d" a difference, "x" no connection, and " " no update. Output:
+// the first letter of the level. The delay is 3 s, and 6 s for an election.
 static const struct {
     const char *input, *levels;
     int begins, ends;
@@ -477,7 +477,11 @@ static const struct {
     {".llll...", "ooooffoo", 1, 1},
     {".llll.l.l..", "ooooffffffo", 1, 1}, // short recoveries
     {".k...", "oddoo", 1, 1},
-    {".l     llll", "oo     ooof", 1, 0}, // the process was stalled
+    {".l     llll", "oo     ooof", 1, 0},     // the process was stalled
+    {".llxllxll", "oooooooof", 1, 0},         // short outages do not restart the wait for a leader
+    {".lxxxlll.", "ooooooooo", 0, 0},         // and are no part of that wait
+    {".lllxxxxlll..", "oooooooffffoo", 1, 1}, // an outage that counts restarts the wait
+    {".lllx.lll.", "oooooooooo", 0, 0},       // and so does a leader
 };
 
 TEST(causes_count_after_a_delay, .loops = sizeof series / sizeof *series)
@@ -500,6 +504,7 @@ TEST(causes_count_after_a_delay, .loops = sizeof series / sizeof *series)
                        : input == 'b' ? CAUSE_SERVICE_DOWN
                        : input == 'd' ? CAUSE_HOSTS_DIFFER
                        : input == 's' ? CAUSE_NO_STANDBY
+                       : input == 'x' ? CAUSE_DISCONNECTED
                                       : CAUSE_KEY_MISMATCH,
                        "text");
         }

@@ -253,6 +253,27 @@ static bool is_failure_pending(const struct verdict *verdict, const struct cause
     return is_pending;
 }
 
+// A disconnected node cannot see whether the group has a leader, so a short outage pauses the wait
+// for one. If it restarted the wait, a broker that keeps crashing would leave the verdict `ok`. If
+// the wait ran on, one restart of the broker would give a false `no-leader`.
+static bool is_wait_paused(const struct verdict *verdict, const struct causes *causes,
+                           enum cause cause)
+{
+    if (cause != CAUSE_NO_LEADER || verdict->states[CAUSE_DISCONNECTED].counts) {
+        return false;
+    }
+    return causes->sentences[CAUSE_DISCONNECTED][0] != '\0';
+}
+
+// Call when the cause holds. Takes the time of a pause out of its wait.
+static void resume_wait(struct cause_state *state, int64_t updated_ns, int64_t now_ns)
+{
+    bool was_paused = state->since_ns != 0 && !state->counts && state->seen_ns != updated_ns;
+    if (was_paused) {
+        state->since_ns += now_ns - state->seen_ns;
+    }
+}
+
 struct verdict_changes verdict_update(struct verdict *verdict, const struct causes *causes,
                                       const struct verdict_timing *timing)
 {
@@ -267,6 +288,7 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
         struct cause_state *state = &verdict->states[i];
         bool holds = causes->sentences[i][0] != '\0';
         if (holds) {
+            resume_wait(state, verdict->updated_ns, now_ns);
             bool is_new = state->since_ns == 0 || (has_stalled && !state->counts) ||
                           (is_electing && i == CAUSE_SERVICE_DOWN);
             state->since_ns = is_new ? now_ns : state->since_ns;
@@ -276,7 +298,8 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
             changes.begins[i] =
                 !state->counts && !has_stalled && now_ns - state->since_ns >= delay_ns;
             state->counts |= changes.begins[i];
-        } else if (!state->counts || (may_end && now_ns - state->seen_ns >= END_NS)) {
+        } else if (state->counts ? may_end && now_ns - state->seen_ns >= END_NS
+                                 : !is_wait_paused(verdict, causes, (enum cause)i)) {
             changes.ends[i] = state->counts;
             *state = (struct cause_state){0};
         }
