@@ -185,7 +185,7 @@ def hold_reaches_every_connection(world: World) -> None:
     world.start_broker()
     first, second = world.broker, another_broker(world, "second")
     linked = world.node("a", "--link", second.url + "?hold=yes", *key_options(world), groups=["linked"])
-    publisher = world.node("b", "--hold", "--events-to", second.url, url=f"local:{world.dir}/bus")
+    publisher = world.node("b", "--hold", "--events-to", second.url)
     taps = [world.tap("actor/@/+")]
     world.broker = second
     taps.append(world.tap("actor/@/+"))
@@ -196,6 +196,18 @@ def hold_reaches_every_connection(world: World) -> None:
     killed = min(linked.kill(), publisher.kill())
     for tap, name in watched:
         await_closed(world, tap, name, killed)
+
+
+@case(seconds=15, timing=NAMED)
+def hold_spares_the_broker_of_a_gateway(world: World) -> None:
+    """If only --events-to uses a broker, the will clears the record, so that a watch sees the gateway's death."""
+    world.start_broker()
+    gateway = world.node("a", "--hold", "--events-to", world.url, url=f"local:{world.dir}/bus")
+    tap = world.tap("actor/@/a")
+    world.wait("the record", 10, lambda: tap.on("actor/@/a"))
+    killed = gateway.kill()
+    (will,) = world.wait("the will", 5, lambda: tap.on("actor/@/a", killed))
+    check(will.payload == b"", will.payload)
 
 
 @case(seconds=15, timing=NAMED)
