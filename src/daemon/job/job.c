@@ -69,6 +69,11 @@ static bool reserve_name(const struct settings *settings)
 // inode, because a file capability of actord closes /proc/PID/fd to other processes.
 static bool prepare_runner(const struct settings *settings)
 {
+    const char *user_value = getenv("ACTORD_JOB");
+    if (user_value != NULL && setenv("ACTORD_JOB_SAVED", user_value, 1) != 0) {
+        return false;
+    }
+
     char value[32];
     snprintf(value, sizeof value, "%d%s", job.inode, settings->restarts_job ? ",restart" : "");
     return fcntl(job.inode, F_SETFD, 0) == 0 && setenv("ACTORD_JOB", value, 1) == 0 &&

@@ -7,9 +7,11 @@
 #include "service/host/shards/shard_runner.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 static int run_for_shards(const struct agent *agent, const struct args *args,
                           const struct run_settings *settings)
@@ -26,14 +28,40 @@ static int run_for_shards(const struct agent *agent, const struct args *args,
     return run_shards(agent, settings, &layout, args->shards, NULL);
 }
 
-// `actord -- COMMAND` passes "FD" or "FD,restart" in `value`, where FD is its socket's inode
-// (daemon/job/job.c). The command gets neither that descriptor nor the variable.
-static int run_for_job(struct agent agent, struct run_settings settings, const char *value)
+// `actord -- COMMAND` passes "FD" or "FD,restart" in ACTORD_JOB, where FD is its socket's inode
+// (daemon/job/job.c). Returns that descriptor, or -1 if the variable is unset or the user's own.
+static int find_job_socket(const char *value)
 {
-    int inode = (int)strtol(value, NULL, 10);
+    if (value == NULL) {
+        return -1;
+    }
+    char *end = NULL;
+    long fd = strtol(value, &end, 10);
+    if (end == value || fd < 0 || fd > INT_MAX) {
+        return -1;
+    }
+    if (*end != '\0' && strcmp(end, ",restart") != 0) {
+        return -1;
+    }
+
+    struct stat status;
+    if (fstat((int)fd, &status) != 0 || !S_ISSOCK(status.st_mode)) {
+        return -1;
+    }
+    return (fcntl((int)fd, F_GETFL) & O_PATH) != 0 ? (int)fd : -1;
+}
+
+// The command does not get the descriptor, and gets ACTORD_JOB as the user has set it.
+static int run_for_job(struct agent agent, struct run_settings settings, int inode, bool restarts)
+{
+    const char *user_value = getenv("ACTORD_JOB_SAVED");
     settings.is_job = true;
-    settings.restarts = strstr(value, ",restart") != NULL;
+    settings.restarts = restarts;
     unsetenv("ACTORD_JOB");
+    if (user_value != NULL) {
+        setenv("ACTORD_JOB", user_value, 1);
+        unsetenv("ACTORD_JOB_SAVED");
+    }
     fcntl(inode, F_SETFD, FD_CLOEXEC);
     snprintf(agent.endpoint, sizeof agent.endpoint, "/proc/self/fd/%d", inode);
     return run_task(&agent, &settings);
@@ -57,8 +85,9 @@ int cmd_run(const struct agent *agent, const struct args *args)
         return STATUS_USAGE;
     }
     const char *job = getenv("ACTORD_JOB");
-    if (job != NULL) {
-        return run_for_job(*agent, settings, job);
+    int inode = find_job_socket(job);
+    if (inode >= 0) {
+        return run_for_job(*agent, settings, inode, strchr(job, ',') != NULL);
     }
     return args->shards != NULL ? run_for_shards(agent, args, &settings)
                                 : run_task(agent, &settings);
