@@ -6,8 +6,8 @@ import socket
 import subprocess
 
 from cases import case
-from clock import check
-from ctl import ACTORCTL, start_agent
+from clock import check, now, wait_until
+from ctl import ACTORCTL, ctl, start_agent
 from one_line import START, Job
 from world import DEFAULTS, STEADY, World
 
@@ -34,3 +34,44 @@ def line_keeps_a_variable_of_the_user(world: World) -> None:
     line = Job(world).line(["sh", "-c", "env | grep ^ACTORD_JOB"], prefix=["env", "ACTORD_JOB=backup"])
     line.expect(0, START)
     check(line.output.read_text() == "ACTORD_JOB=backup\n", line.output.read_text())
+
+
+def await_check(world, line, status, words, seconds):
+    def has_verdict():
+        wait_until(now() + 1)
+        done = ctl(line, "check")
+        return done.returncode == status and words in done.stdout
+
+    world.wait(f"the status {status} with '{words}'", seconds, has_verdict)
+
+
+@case(seconds=90, timing=DEFAULTS, slack=0.02)
+def line_without_its_program_is_not_ok(world: World) -> None:
+    """Under --restart, a standby reports a program that is missing or damaged, and is ok after the installation."""
+    job, program = Job(world), world.dir / "program"
+    job.start("--restart")
+    job.await_start()
+    standby = job.line([program], "--restart")
+    world.wait("the socket", 5, lambda: standby.said("actorctl -s"))
+    await_check(world, standby, 1, f"this host cannot start {program}: No such file", 20)
+    subprocess.run(["install", "/dev/stdin", program], input=b"#!/bin/sh\nexec sleep 100000\n", check=True)
+    await_check(world, standby, 0, "OK", 20)
+    program.chmod(0o644)
+    await_check(world, standby, 1, "Permission denied", 25)
+    check(standby.said(r"degraded \(host-unable\)"), standby.log)
+
+
+@case(seconds=90, timing=DEFAULTS, slack=0.02)
+def line_is_not_ok_while_its_broker_keeps_crashing(world: World) -> None:
+    """No outage lasts long enough to count, and the job never starts between them."""
+    job = Job(world)
+    lines = job.pair()
+    began = now()
+    for _ in range(5):
+        world.broker.kill()
+        wait_until(now() + 1)
+        world.broker.start()
+        wait_until(now() + 9)
+    check(not job.starts(began), "the job has run between the crashes")
+    for line in lines:
+        check(ctl(line, "check").returncode == 2 and line.said(r"failed \(no-leader\)"), line.log)

@@ -264,6 +264,7 @@ extern const struct module peers_route_module;     // the directory's part of th
 extern const struct module epoch_file_module;      // stores the highest fencing token on disk
 extern const struct module change_log_module;      // changes of leader and members, in the log
 extern const struct module job_module;             // follows the runner of the command after `--`
+extern const struct module job_program_module;     // reports that the program of a job is missing
 extern const struct module first_wait_module; // keeps a job from starting beside a silent leader
 extern const struct module reaper_module;     // reaping of child processes
 extern const struct module bloc_module;       // serves shard indexes to clients (--bloc)
