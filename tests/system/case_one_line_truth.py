@@ -2,12 +2,13 @@
 """What the one line reports in its log, its verdict and its history is true."""
 
 import os
+import signal
 import socket
 import subprocess
 
 from cases import case
 from clock import check, now, wait_until
-from ctl import ACTORCTL, ctl, start_agent
+from ctl import ACTORCTL, ask, ctl, start_agent
 from one_line import START, Job
 from world import DEFAULTS, STEADY, World
 
@@ -75,3 +76,62 @@ def line_is_not_ok_while_its_broker_keeps_crashing(world: World) -> None:
     check(not job.starts(began), "the job has run between the crashes")
     for line in lines:
         check(ctl(line, "check").returncode == 2 and line.said(r"failed \(no-leader\)"), line.log)
+
+
+def check_no_blame(lines):
+    for line in lines:
+        check(not line.said("frozen"), line.log)
+        history = ask(line, "history")
+        check(all(entry["cause"] != "runner-lost" for entry in history), history)
+
+
+@case(seconds=200, timing=DEFAULTS, slack=0.02)
+def line_blames_no_runner_for_an_outage(world: World) -> None:
+    """Under --hold, the broker returns before, during and after the command's stop. No runner is called frozen."""
+    job = Job(world)
+    line = job.start("--hold", "--grace", "3")
+    job.await_start()
+    for away in 0, 0.5, 1, 2, 20:
+        wait_until(now() + 10)
+        stopped = world.broker.kill()
+        world.wait("SIGTERM for the command", 10, lambda at=stopped: max(line.times("stopping"), default=0) > at)
+        wait_until(now() + away)
+        job.await_start(2 * START, world.broker.start())
+    check_no_blame([line])
+
+
+@case(seconds=40, timing=DEFAULTS, slack=0.02)
+def line_with_a_frozen_runner_still_loses_the_role(world: World) -> None:
+    """Under --hold, the supervisor ends the command without its runner, and the standby takes over."""
+    job = Job(world)
+    leader, standby = job.pair("--hold", "--grace", "3")
+    wait_until(now() + 10)
+    frozen = now()
+    leader.signal(signal.SIGSTOP, "actorctl")
+    check(job.await_start(2 * START, frozen)[1] is standby, "the command has not moved")
+    check(any(entry["cause"] == "runner-lost" for entry in ask(standby, "history")), ask(standby, "history"))
+
+
+@case(seconds=50, timing=DEFAULTS, slack=0.02)
+def line_blames_no_runner_for_its_pause(world: World) -> None:
+    """A host that pauses after a failure inherits the role from a line that stops, and hands it to the next."""
+    job = Job(world)
+    failing = job.line(["false"], "--restart", "--name", "a")
+    world.wait("the long pause", 60, lambda: len([text for text in failing.log if "-> restarting" in text]) == 4)
+    first = job.start("--restart", "--name", "b")
+    job.await_start()
+    stopped = first.terminate()
+    first.expect(0, START)
+    second = job.start("--restart", "--name", "c")
+    job.await_start(START, stopped)
+    check(sum("(this node) is the steady" in text for text in failing.log) == 2, failing.log)
+    check(sum("-> restarting" in text for text in failing.log) == 4, "the pause has ended too early")
+    wait_until(now() + 5)
+    check_no_blame([failing, second])
+
+
+@case(seconds=5, timing=DEFAULTS)
+def line_explains_a_failing_health_check(world: World) -> None:
+    """A user who probes the command itself learns why it does not start."""
+    line = Job(world).start("--health", "false")
+    world.await_word(line, "warning: .*the command starts only after the check passes")

@@ -590,6 +590,27 @@ TEST(grace_period_needs_a_reported_start, .loops = 2)
     ck_assert_int_eq(runner_table_busy_until_ns(&table, "g"), (_i == 1 ? 161 : 102) * S);
 }
 
+// A runner that restarts its command on an order has no reason to wait.
+TEST(stopped_runner_need_not_start_before_the_next_renewal, .loops = 2)
+{
+    bool unresponsive[RUNNERS_MAX] = {0};
+    group = (struct group_view){.name = "g", .now_ns = 100 * S, .gap_ns = S, .is_steady = true};
+    int index =
+        runner_table_add(&table, &group, &(struct runner_entry){.id = "r", .connection = &table});
+    struct runner_entry *runner = &table.list[index];
+    runner_table_report(runner, &group, RUNNER_STARTED);
+    runner->is_restarting = _i == 1;
+    runner_table_report(runner, &group, RUNNER_STOPPED);
+    ck_assert_int_eq(runner_table_expire(&table, &group, unresponsive),
+                     _i == 1 ? 102 * S : PLACEMENT_NEVER);
+
+    runner_table_follow_role(&table, &group, 110 * S);
+    ck_assert_int_eq(runner_table_expire(&table, &group, unresponsive), 102 * S);
+    group.now_ns = 102 * S;
+    runner_table_expire(&table, &group, unresponsive);
+    ck_assert(unresponsive[index]);
+}
+
 TEST(address_gets_more_time_than_the_other_runners, .loops = 2)
 {
     struct runner_entry runner = {.id = "job", .grace_ns = 60 * S, .connection = &table};

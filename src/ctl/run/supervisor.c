@@ -321,7 +321,12 @@ static void enforce_deadline(struct watch *watch)
 {
     int64_t now_ns = clock_boottime_ns(), next_ns = 0;
     enum deadline_action action = deadline_next_action(&watch->deadline, now_ns, &next_ns);
-    watch->is_overdue |= action != DEADLINE_WAIT && watch->deadline.term_sent_ns == 0;
+    // Under `hold`, this timer is the ordinary way to stop the command in an outage (rule L9), and
+    // does not suggest that the runner is frozen.
+    bool is_notice = action == DEADLINE_TERM && watch->deadline.notice_ns > 0;
+    if (action != DEADLINE_WAIT && watch->deadline.term_sent_ns == 0 && !is_notice) {
+        watch->is_overdue = true;
+    }
     if (action == DEADLINE_TERM) {
         terminate(watch);
     } else if (action == DEADLINE_KILL) {

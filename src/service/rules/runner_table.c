@@ -66,7 +66,7 @@ int runner_table_add(struct runner_table *table, const struct group_view *group,
     item->probe = 0;
     item->connection = runner->connection;
     item->is_engaged |= group->is_steady;
-    item->is_unresponsive = item->is_stalled = item->is_inert = false;
+    item->is_unresponsive = item->is_stalled = item->is_inert = item->awaits_renewal = false;
     item->unread_ns = 0;
     int index = (int)(item - table->list);
     table->used = MAX(table->used, index + 1);
@@ -104,6 +104,8 @@ bool runner_table_report(struct runner_entry *runner, const struct group_view *g
     runner->confirm_by_ns = 0;
     runner->has_started = is_start;
     runner->is_adding = report == RUNNER_ADDING;
+    // A runner stops by itself when the lease is about to end, and cannot start before a renewal.
+    runner->awaits_renewal = report == RUNNER_STOPPED && !runner->is_restarting;
     if (report == RUNNER_STOPPED) {
         runner->is_restarting = false;
         runner->is_engaged = group->is_steady; // a new leadership may have restarted the command
@@ -138,6 +140,7 @@ void runner_table_follow_role(struct runner_table *table, const struct group_vie
     for (int i = -1; (i = runner_table_next(table, group->name, i)) >= 0;) {
         struct runner_entry *item = &table->list[i];
         item->is_engaged |= group->is_steady;
+        item->awaits_renewal = false;
         item->stop_by_ns = until_ns;
         if (item->has_started && !item->is_inert) {
             int64_t span_ns = item->order == RUNNER_ADDRESS ? address_grace_ns(table, group, item)
@@ -181,7 +184,8 @@ static int64_t expire(struct runner_entry *runner, const struct group_view *grou
     if (runner->connection == NULL) {
         return runner->expires_ns;
     }
-    if (!group->is_steady || runner->has_started || runner->is_unresponsive) {
+    bool must_start = group->is_steady && !runner->has_started && !runner->awaits_renewal;
+    if (!must_start || runner->is_unresponsive) {
         runner->confirm_by_ns = 0;
         return PLACEMENT_NEVER;
     }

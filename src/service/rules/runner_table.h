@@ -70,6 +70,7 @@ struct runner_entry {
     bool is_engaged;       // the runner was told that this node leads; its command may be running
     bool has_started;      // the runner has reported that it started its command
     bool is_adding;        // but not that its address is there
+    bool awaits_renewal;   // it has reported a stop, and the lease has not been renewed since
     bool is_unresponsive;  // the runner did not report the start of its command in time
     bool is_stalled;       // it has long read no events
     bool is_inert;         // it has stalled, and nothing of its command can act

@@ -243,6 +243,10 @@ static struct role_end cause_of_motive(const struct agent_group *group)
     case MOTIVE_NOT_READY:
         break;
     }
+    // Under --restart, the runner is away during the pause that follows a failure of its command.
+    if (group->agent->settings->restarts_job && state_of(group)->service.failed > 0) {
+        return (struct role_end){.cause = INCIDENT_SERVICE_FAILED, .is_for_runner = true};
+    }
     // A host that has never had a runner has lost none.
     bool has_lost = self.condition.lacks > 0 || (self.troubles & TROUBLE_UNRESPONSIVE) != 0;
     return (struct role_end){.cause = has_lost ? INCIDENT_RUNNER_LOST : INCIDENT_PREFERRED,
