@@ -300,3 +300,18 @@ def hold_in_the_check(world: World) -> None:
         text = output(*words)
         check(all(part in text for part in expected), f"{words}: {text}")
         check(("does not fit" in text) == ("does not fit" in expected), f"{words}: {text}")
+
+
+@case(seconds=100, timing=DEFAULTS, slack=0.02)
+def hold_warns_once_of_unequal_leases(world: World) -> None:
+    """Only the holder with another lease warns, after both leases have passed, and its verdict stays ok."""
+    job = Job(world)
+    leader = job.start("--hold", "--lease", "20")
+    job.await_start(25)
+    shorter, equal, plain = job.start("--hold"), job.start("--hold", "--lease", "20"), job.start()
+    wait_until(now() + 29)
+    check(not shorter.said("warning"), shorter.log)
+    wait_until(now() + 90)
+    warnings = [text for line in (leader, shorter, equal, plain) for text in line.log if "warning" in text]
+    check(len(warnings) == 1 and shorter.said("has a lease of 20 s, and this node one of 10 s"), warnings)
+    check(ctl(shorter, "check").returncode == 0, ctl(shorter, "check"))

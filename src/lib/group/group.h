@@ -8,6 +8,7 @@
 #include "explain.h"
 #include "group_voting.h"
 #include "leader_watch.h"
+#include "lease_comparison.h"
 #include "lib/config/actor_config.h"
 #include "lib/link/link.h"
 #include "lib/link/send_window.h"
@@ -102,6 +103,7 @@ struct actor {
     struct event_listener listener;
     struct turn_report turn;
     struct leader_watch leader_watch;
+    struct lease_comparison lease_comparison;
     struct explain_log explain;
     actor_told_fn *on_told;
     void *told_context;

@@ -167,6 +167,9 @@ static void step_message(struct actor *actor, const struct received_packet *rece
     const struct message *m = &actor->link->message;
     const bool is_late = is_late_left(actor, m);
     driver_step_packet(actor, received);
+    if (m->type == MESSAGE_BEAT) {
+        lease_comparison_heartbeat(actor, m);
+    }
     if (is_late) {
         report_late_left(actor, m->node);
     }

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: MIT
+#include "lease_comparison.h"
+
+#include "base/os/clock.h"
+#include "group.h"
+
+#include <stdlib.h>
+
+void lease_comparison_heartbeat(struct actor *actor, const struct message *heartbeat)
+{
+    struct lease_comparison *state = &actor->lease_comparison;
+    bool holds = actor_link_config_hold(&actor->link->config) && actor->voting == NULL;
+    if (!holds || state->has_warned ||
+        !name_equal(heartbeat->node, name_of(actor->steady_leader))) {
+        return;
+    }
+
+    // A heartbeat rounds the lease up to milliseconds.
+    int64_t own_ns = engine_lease_ns(actor->engine),
+            leader_ns = heartbeat->lease.for_ms * NS_PER_MS;
+    if (llabs(leader_ns - own_ns) < NS_PER_MS) {
+        state->first_ns = 0;
+        return;
+    }
+
+    // New parameters reach the hosts at different times, so only a difference that lasts is a
+    // mistake. The time without heartbeats is no evidence.
+    int64_t now_ns = clock_boottime_ns();
+    if (state->first_ns == 0 || now_ns - state->last_ns > leader_ns) {
+        state->first_ns = now_ns;
+    }
+    state->last_ns = now_ns;
+    if (now_ns - state->first_ns < own_ns + leader_ns) {
+        return;
+    }
+
+    state->has_warned = true;
+    link_log(
+        actor->link, ACTOR_LOG_WARNING,
+        "%s: the steady leader %s has a lease of %g s, and this node one of %g s, so a job can "
+        "run twice despite `hold`; give all hosts the same lease",
+        actor->group, actor->steady_leader, (double)leader_ns / NS_PER_S,
+        (double)own_ns / NS_PER_S);
+}
