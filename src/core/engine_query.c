@@ -147,6 +147,17 @@ bool engine_next_member(const struct engine *e, uint32_t *at, struct member_stat
     return false;
 }
 
+bool engine_has_candidate(const struct engine *e)
+{
+    struct member_status other;
+    for (uint32_t at = 0; engine_next_member(e, &at, &other);) {
+        if (!other.preference.never) {
+            return true;
+        }
+    }
+    return !e->config.preference.never;
+}
+
 struct value engine_value(const struct engine *e)
 {
     return stored_value(&e->self.value);

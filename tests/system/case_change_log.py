@@ -6,8 +6,9 @@ import pathlib
 import subprocess
 
 from cases import case
-from clock import Skip, check
-from world import STEADY, World
+from clock import Skip, check, now, wait_until
+from proxy import Proxy
+from world import DEFAULTS, STEADY, World
 
 
 @case(seconds=11, timing=STEADY)
@@ -26,6 +27,31 @@ def log_of_failover(world: World) -> None:
     for text in ("member a joined", "a is the steady leader", "member a left: connection lost"):
         check(sum(f"notice: group g: {text}" in line for line in survivor.log) == 1, f"{text}: {survivor.log}")
     check(not quiet.said("notice"), f"--log warning is ignored: {quiet.log}")
+
+
+@case(seconds=15, timing=STEADY)
+def log_of_a_standby_without_its_link(world: World) -> None:
+    """A standby that loses its own connection does not claim that the leader has ended."""
+    cable = Proxy(world.start_broker().port)
+    world.stack.callback(cable.close)
+    world.await_event("steady", 10, node=world.node("a"))
+    standby = world.node("b", "--log", "notice", url=cable.url)
+    world.await_word(standby, "a is the steady leader")
+    for pair in list(cable.pairs):
+        pair.close()
+    world.await_word(standby, "this node is disconnected, and cannot tell who leads")
+    world.await_word(standby, r"a is the steady leader, epoch \d+, and a led before the outage")
+    check(not standby.said("no longer"), standby.log)
+
+
+@case(seconds=90, timing=DEFAULTS, slack=0.02)
+def log_of_a_group_without_candidates(world: World) -> None:
+    """While no member may lead there is no member list, and no member blames the transport for that."""
+    world.start_broker()
+    nodes = [world.node("a", "--profile", "minimal"), world.node("b", "--never")]
+    wait_until(now() + 90)
+    check(nodes[1].said("no member is eligible"), nodes[1].log)
+    check(not any(node.said("check that the transport") for node in nodes), [node.log for node in nodes])
 
 
 @case(seconds=4, long_lease=True)

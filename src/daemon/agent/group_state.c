@@ -101,6 +101,7 @@ static bool set_steady(struct steady_leader *steady, const char *leader, const c
     if (steady->name[0] != '\0') {
         memcpy(steady->previous, steady->name, sizeof steady->previous);
         snprintf(steady->cause, sizeof steady->cause, "%s", cause);
+        steady->is_out_of_sight = false;
     }
     snprintf(steady->name, sizeof steady->name, "%s", leader);
     return true;
@@ -117,11 +118,13 @@ static bool track_steady(struct steady_leader *steady, const struct actor_event 
         (type == ACTOR_EVENT_LEAVE && strcmp(event->member, steady->name) == 0)) {
         return set_steady(steady, "", group_state_reason_text(event->reason));
     }
+    if (type == ACTOR_EVENT_STRICT_LOST) {
+        return set_steady(steady, "", "no majority");
+    }
     bool loses_sight = type == ACTOR_EVENT_LINK_DOWN && strcmp(event->node, steady->name) != 0;
-    if (loses_sight || type == ACTOR_EVENT_STRICT_LOST) {
-        return set_steady(steady, "",
-                          type == ACTOR_EVENT_LINK_DOWN ? "this node is disconnected"
-                                                        : "no majority");
+    if (loses_sight && set_steady(steady, "", "this node is disconnected")) {
+        steady->is_out_of_sight = true;
+        return true;
     }
     return false;
 }

@@ -10,10 +10,11 @@
 #define GROUP_STATE_NEVER INT64_MAX
 
 struct steady_leader {
-    char name[65];     // "": none is known
-    char previous[65]; // the leader before `name`; "": none
-    char cause[48];    // why `previous` no longer leads
-    bool has_changed;  // the last event has changed `name`
+    char name[65];        // "": none is known
+    char previous[65];    // the leader before `name`; "": none
+    char cause[48];       // why `previous` no longer leads
+    bool is_out_of_sight; // this node has lost its link, and `previous` may still lead
+    bool has_changed;     // the last event has changed `name`
 };
 
 // What this node knows about a group's leaders and members. Times are readings of CLOCK_BOOTTIME.

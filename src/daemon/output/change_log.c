@@ -109,13 +109,20 @@ static const char *self_suffix(const struct actor_event *event, const char *name
 static void log_leader(const struct steady_leader *steady, const struct actor_event *event)
 {
     char history[160] = "the first leader since this node joined";
+    if (steady->name[0] == '\0' && steady->is_out_of_sight) {
+        log_printf(ACTOR_LOG_NOTICE,
+                   "group %s: this node is disconnected, and cannot tell who leads", event->group);
+        return;
+    }
     if (steady->name[0] == '\0') {
         log_printf(ACTOR_LOG_NOTICE, "group %s: %s%s is no longer the steady leader: %s",
                    event->group, steady->previous, self_suffix(event, steady->previous),
                    steady->cause);
         return;
     }
-    if (steady->previous[0] != '\0') {
+    if (steady->is_out_of_sight) {
+        snprintf(history, sizeof history, "and %s led before the outage", steady->previous);
+    } else if (steady->previous[0] != '\0') {
         snprintf(history, sizeof history, "after %s (%s)", steady->previous, steady->cause);
     }
     log_printf(ACTOR_LOG_NOTICE, "group %s: %s%s is the steady leader, epoch %" PRIu64 ", %s",

@@ -97,6 +97,11 @@ static void log_note(struct actor *actor, enum note note, struct name node)
         return;
     }
 
+    // No turn holder can make a list then, so the transport is not at fault (rule S3).
+    if (note == NOTE_VIEW_MISSED && !engine_has_candidate(actor->engine)) {
+        return;
+    }
+
     // The text begins with the number of its rule, which only a debug log needs.
     const char *text = note_text(note), *rule_end = strstr(text, ": ");
     if (rule_end != NULL && actor->link->config.log_level < ACTOR_LOG_DEBUG) {
