@@ -32,6 +32,15 @@ def overview_shows_service(world: World) -> None:
         check(ctl(agent, "status").stdout.count("\t") == 6, "the output for a pipe has changed")
 
 
+@case(seconds=10, timing=STEADY)
+def overview_misses_no_leader_in_a_group_of_turns(world: World) -> None:
+    """A group that does not use the steady role shows its verdict as its state, also while that is not ok."""
+    agent = start_agent(world, "a", "--never", "--health", '{"exec": ["false"], "optional": true}')
+    world.wait("the failing check", 20, lambda: ctl(agent, "check").returncode == 1)
+    row = on_terminal(ACTORCTL, "--socket", agent.socket, "status")[-1]
+    check("degraded" in row and "no leader" not in row, row)
+
+
 @case(seconds=2)
 def pages_leave_room_for_watch(world: World) -> None:
     """Readers on TCP cannot take the places of readers on the socket."""

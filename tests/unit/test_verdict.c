@@ -314,7 +314,7 @@ static const struct row {
       .group.links = {{.url = "u"}, {.url = "v", .lag_ns = 1}}},
      {{.name = "a"}}},
     {"local-broker",
-     "only broker",
+     "would lose contact",
      {.group.leader = "a", .group.has_local_broker = true, .group.has_remote_members = true},
      {{.name = "a"}, {.name = "b"}}},
     {"",

@@ -91,12 +91,13 @@ static const char *state_summary(const json_t *group, bool is_link_up)
 {
     const char *role = string_of(group, "role");
     const char *verdict = string_of(json_object_get(group, "verdict"), "state");
-    // A group that only takes turns, as under `minimal`, is ok without a steady leader.
+    // A group that only takes turns, as under `minimal`, needs no steady leader.
     bool is_ok = verdict != NULL && strcmp(verdict, "ok") == 0;
+    bool lacks_leader = string_of(group, "steady") == NULL && overview_has_role(group, "steady");
     return !is_link_up                                        ? "not connected"
            : role != NULL && strcmp(role, "silent") == 0      ? "name in use"
            : json_is_false(json_object_get(group, "enabled")) ? "disabled"
-           : string_of(group, "steady") == NULL && !is_ok     ? "no leader"
+           : lacks_leader && !is_ok                           ? "no leader"
            : json_is_null(json_object_get(group, "value"))    ? "not ready"
            : verdict != NULL                                  ? verdict
                                                               : "ok";

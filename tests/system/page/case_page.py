@@ -146,7 +146,8 @@ def page_verdict(world: World) -> None:
     world.wait("cause", 15, lambda: list(browser.facts("causes")) == ["no-standby"])
     check(browser.text("state") == "Degraded" and browser.driver.title.startswith("Degraded"), browser.text("state"))
     site.start([other], service=COMMAND)
-    world.wait("reason", 10, lambda: "`serve` is missing" in browser.members().get(other, ""))
+    world.wait("reason", 10, lambda: "“serve” is missing" in browser.members().get(other, ""))
+    check("`" not in browser.run("return document.body.innerText"), "the page shows a backtick")
     check(browser.run("return document.getElementById('election').open"), "a service's election is folded away")
     check(browser.facts("service")["exec"] == ["sleep", "running on this host"], browser.facts("service"))
     for width in (1100, 360):

@@ -218,9 +218,10 @@ static void assess_links(const struct facts *facts, struct causes *causes)
         }
     }
     if (facts->link_count == 1 && facts->has_local_broker && facts->has_remote_members) {
-        causes_add(causes, CAUSE_LOCAL_BROKER,
-                   "the only broker is on this host, so the other members cannot take over if this "
-                   "host fails");
+        causes_add(
+            causes, CAUSE_LOCAL_BROKER,
+            "the only broker is on this host, so the other members would lose contact if this "
+            "host fails");
     }
 }
 
