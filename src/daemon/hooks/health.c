@@ -74,6 +74,21 @@ static void schedule(struct checker *checker)
     uv_timer_start(&checker->timer, on_due, due_ms > now_ms ? due_ms - now_ms : 0, 0);
 }
 
+static const char *consequence_of(const struct checker *checker)
+{
+    if (checker->state.is_healthy) {
+        return "this node may lead";
+    }
+    if (checker->check->is_optional) {
+        return "other nodes are preferred";
+    }
+    // A check that probes the command itself would keep it from ever starting.
+    if (checker->group->agent->settings->command != NULL) {
+        return "this node does not lead, and the command starts only after the check passes";
+    }
+    return "this node does not lead";
+}
+
 static void record_result(struct checker *checker, bool has_passed, const char *outcome)
 {
     struct agent_group *group = checker->group;
@@ -82,10 +97,7 @@ static void record_result(struct checker *checker, bool has_passed, const char *
         bool is_healthy = checker->state.is_healthy;
         log_printf(is_healthy ? ACTOR_LOG_NOTICE : ACTOR_LOG_WARNING,
                    "group %s: health: %s %s -> %s", group->settings->name,
-                   hook_action_name(&checker->check->task).text, outcome,
-                   is_healthy                    ? "this node may lead"
-                   : checker->check->is_optional ? "other nodes are preferred"
-                                                 : "this node does not lead");
+                   hook_action_name(&checker->check->task).text, outcome, consequence_of(checker));
         json_t *event = hook_event_new(HOOK_EVENT_HEALTH, group->settings->name,
                                        actor_link_name(group->agent->link));
         json_object_update_new(event, json_pack("{s:s, s:b}", "check",
