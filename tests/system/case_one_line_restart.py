@@ -5,14 +5,17 @@ import itertools
 import os
 import random
 import re
+import shutil
 import signal
 import subprocess
+import sys
 
 import manual
 from cases import case
-from clock import check, now, require_virtual_clock, wait_until
+from clock import Skip, check, now, require_virtual_clock, wait_until
 from ctl import ask, ctl
 from one_line import START, Job
+from processes import free_port
 from typed_host import TypedHost, broker_places
 from webhook_server import Handler, Webhook
 from world import DEFAULTS, World
@@ -25,6 +28,26 @@ flock --nonblock 9 || echo 'worker: twice' >&2
 echo "worker: started $$" >&2
 [ -e "$2" ] || exec sleep 1000000
 sleep "$3"; exit 7"""
+
+# Responds to probes on PORT until the file `hang` exists, and needs a second to stop.
+SERVER = """import os, signal, socket, sys, time
+def log(word):
+    print("poller:", word, file=sys.stderr, flush=True)
+def stop(*_):
+    time.sleep(1)
+    log("stopped")
+    sys.exit()
+signal.signal(signal.SIGTERM, stop)
+server = socket.create_server(("127.0.0.1", PORT))
+log("started")
+while True:
+    with server.accept()[0] as client:
+        client.recv(4096)
+        if os.path.exists("hang"):
+            time.sleep(100000)
+        client.sendall(b"HTTP/1.0 200 OK\\r\\n\\r\\n")
+    log("probed")
+"""
 
 
 class SlowHandler(Handler):
@@ -134,6 +157,59 @@ def line_of_the_manual_for_a_phone(world: World) -> None:
     (body,) = world.wait("a message", 60, lambda: phone.taken)
     expected = r"poller: the command keeps failing, last with exit status 7 on \S+@poller\."
     check(re.fullmatch(expected, body["text"]), body)
+
+
+class WatchedPoller:
+    """A host with the manual's line for a phone, whose command is the manual's wrapper around SERVER."""
+
+    def __init__(self, world: World, name: str, phone: Webhook) -> None:
+        port = free_port()
+        places = {**broker_places(world.broker.port), "https://ntfy.sh": phone.origin, ":8000": f":{port}"}
+        host = TypedHost(world, name, places)
+        self.hang = host.dir / "hang"
+        scripts = {"poller": f"#!{sys.executable}\nPORT = {port}\n{SERVER}",
+                   "watch-poller": host.adapt(manual.block("election-wrapper"))}
+        for file, text in scripts.items():
+            subprocess.run(["install", "/dev/stdin", host.dir / file], input=text.encode(), check=True)
+        line = manual.block("election-phone").replace("-- ./poller", f"--name {name} -- ./watch-poller")
+        self.line = host.start(f"exec {line}")
+
+    def count(self, word: str) -> int:
+        return list(self.line.log).count(f"poller: {word}")
+
+
+@case(seconds=300, timing=DEFAULTS, slack=0.02)
+def line_with_the_wrapper_for_a_hanging_command(world: World) -> None:
+    """The wrapper of doc/election.md leaves a sound program alone, moves one that hangs, and lets the phone ring."""
+    require_virtual_clock()
+    if shutil.which("curl") is None:
+        raise Skip("curl is not installed")
+    world.start_broker()
+    phone = Webhook(world)
+    hosts = [WatchedPoller(world, name, phone) for name in "ab"]
+    (first,) = world.wait("a start", 40, lambda: [host for host in hosts if host.count("started")])
+    (second,) = set(hosts) - {first}
+    wait_until(now() + 60)
+    check(first.count("probed") >= 5 and (first.count("started"), second.count("started")) == (1, 0), first.line.log)
+
+    first.hang.touch()
+    world.wait("the move", 20, lambda: second.count("started"))
+    check(first.line.said("the command has ended with signal 9"), first.line.log)
+    wait_until(now() + 60)
+    check(not phone.taken, f"one hang has sent {phone.taken}")
+
+    second.hang.touch()
+    (body,) = world.wait("a message", 120, lambda: phone.taken)
+    check(re.fullmatch(r"poller: the command keeps failing, last with signal 9 on [ab]\.", body["text"]), body)
+
+    for host in hosts:
+        host.hang.unlink()
+    world.wait("the all-clear", 180, lambda: phone.taken[1:])
+    check("works again" in phone.taken[1]["text"], phone.taken)
+    for host in hosts:
+        host.line.terminate()
+        check(host.line.wait(START) == 0, host.line.log)
+    check(any(host.count("stopped") for host in hosts), "the wrapper has taken the program's grace")
 
 
 @case(seconds=150, timing=DEFAULTS, slack=0.02)

@@ -116,8 +116,7 @@ def phone(pair):
     hook = hook.replace("https://ntfy.sh", "http://broker.example:8080")
     unit = manual.block("election-unit").replace(" -- ", f" {hook} -- ")
     for guest in pair.guests:
-        path = "/home/ann/.config/systemd/user/poller.service"
-        guest.write(path, unit.replace("[Service]", "[Service]\nStateDirectory=poller"))
+        guest.write("/home/ann/.config/systemd/user/poller.service", unit)
     deploy(pair, POLLER)
     time.sleep(90)  # a greeting would come by then
     deploy(pair, "#!/bin/sh\nexit 7")
