@@ -63,7 +63,7 @@ void ballots_open(struct engine *e, const struct message *m)
     ballots->seqs[at] = m->lease.seq;
     ballots->sent_ns[at] = e->now_ns;
     ballots->votes[at] = 0;
-    // A claimant asks the witness at once, and as leader keeps it until a majority has voted.
+    // A claimant uses the witness at once, and as leader keeps it until a majority has voted.
     ballots->needs_witness |= m->type == MESSAGE_CLAIM || ballots->is_solo;
     add_vote(e, at, voter_index(e, e->config.name));
 }
@@ -79,8 +79,8 @@ int64_t ballots_add_vote(struct engine *e, const struct message *vote)
     return LONG_AGO_NS;
 }
 
-// Whether the witness has answered a request that was sent at `since_ns` or later, on a connection
-// that is old enough (rule U4).
+// Whether the witness has responded to a request that was sent at `since_ns` or later, on a
+// connection that is old enough (rule U4).
 static bool has_witness_vote(const struct engine *e, int64_t since_ns)
 {
     const struct witness *witness = &e->witness;

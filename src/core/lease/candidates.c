@@ -210,11 +210,11 @@ void candidates_note_work(struct engine *e, node_id id, const struct message *m)
     if (is_passive(e, id) == is_passive(e, SELF) || !is_lease_candidate(e, SELF)) {
         return;
     }
-    // Tell a newcomer of the other kind about this node, because member lists do not.
+    // Send a `vers` to a newcomer of the other kind, because member lists do not show who has work.
     if (m->type == MESSAGE_VERS && e->vers.introduce) {
         vers_introduce_soon(e);
     }
-    // Tell a passive leader again, because it would have given way if it knew.
+    // A passive leader has missed this node's `vers`, or it would have given way. Send another.
     if (m->type == MESSAGE_BEAT && m->lease.passive) {
         vers_introduce_again(e);
     }
@@ -235,8 +235,8 @@ node_id candidate_with_other_voters(const struct engine *e)
 // --- A blocked channel (rule L2) -----------------------------------------------------------------
 
 // A member's missed member lists count towards the group's total until it has been silent for at
-// least this many rotation periods. That is long enough for the total to exceed VIEWLESS_MAX when
-// a network fault blocks the lists of half the group.
+// least this many periods. That is long enough for the total to exceed VIEWLESS_MAX when a network
+// fault blocks the lists of half the group.
 enum { TOTAL_PERIODS_MIN = 6 };
 
 static bool is_active(const struct engine *e, const struct node *node, int64_t periods)
@@ -249,8 +249,8 @@ static bool is_active(const struct engine *e, const struct node *node, int64_t p
 // must publish one per turn. The result is true if one live member missed `turns` lists in a row,
 // or all members together missed more than VIEWLESS_MAX.
 //
-// A member that no longer leads cannot reset its count, so the count expires: after one full round
-// of all leaders, or after one turn if only one list was missing.
+// A member that gets no further turn cannot reset its count, so the count expires: after one round
+// of the ring, or after one period if only one list was missing.
 static bool has_missed_views(const struct engine *e, int turns)
 {
     int64_t round = params_ring_size(&e->params) + 1;
@@ -274,17 +274,17 @@ static bool has_missed_views(const struct engine *e, int turns)
 }
 
 // Whether the channel for member lists and heartbeats is probably blocked, so that this node must
-// not claim leadership. That normally takes two missing lists: after one, its publisher may simply
-// have died, and failover must not be delayed. Until a heartbeat has proved that the channel works,
-// one missing list is enough, for one turn.
+// not claim the steady role. That normally takes two missing lists: after one, its publisher may
+// simply have died, and failover must not be delayed. Until a heartbeat has shown that the channel
+// works, one missing list is enough, for one period.
 bool partition_is_likely(const struct engine *e)
 {
     return !is_voting(e) && has_missed_views(e, e->epoch.of_heartbeats == 0 ? 1 : 2);
 }
 
-// Whether the channel for member lists is certainly blocked, so that the leader must step down.
-// That takes three missing lists in a row, because at 5 % packet loss two in a row go missing about
-// once an hour.
+// Whether the channel for member lists is certainly blocked, so that the steady leader must step
+// down. That takes three missing lists in a row, because at 5 % packet loss two in a row go missing
+// about once an hour.
 bool partition_is_certain(const struct engine *e)
 {
     return !is_voting(e) && has_missed_views(e, VIEWLESS_MAX);

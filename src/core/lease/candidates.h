@@ -20,9 +20,8 @@ node_id best_other_candidate(const struct engine *e);
 
 enum { CANDIDATE_RANK_MAX = 16 };
 
-// Returns this node's place in the failover order: the number of candidates that may claim
-// leadership before it, up to CANDIDATE_RANK_MAX. The designated backup comes first; the previous
-// leader is not counted.
+// Returns this node's rank in the failover order: the number of candidates that may claim the role
+// before it, up to CANDIDATE_RANK_MAX. The deputy comes first; the previous leader is not counted.
 uint32_t candidate_rank(const struct engine *e);
 
 // Returns when the last candidate with a higher `prefer` than this node's joined, or LONG_AGO_NS.
@@ -55,7 +54,7 @@ node_id candidate_with_other_voters(const struct engine *e);
 
 // These functions detect a network failure that blocks only the channel for member lists and
 // heartbeats, while other messages still arrive (rule S2). If such a failure is likely, this node
-// must not claim leadership. If it is certain, the leader must step down.
+// must not claim the steady role. If it is certain, the steady leader must step down.
 bool partition_is_likely(const struct engine *e);
 bool partition_is_certain(const struct engine *e);
 

@@ -3,8 +3,8 @@
 
 #include "core/base/predicates.h"
 
-// A random number below EPOCH_SPREAD is added to each new epoch. If nodes in two network partitions
-// claim leadership in the same microsecond, their epochs are equal only with probability
+// A random number below EPOCH_SPREAD is added to each new epoch. If nodes in two partitions claim
+// the steady role in the same microsecond, their epochs are equal only with probability
 // 1/EPOCH_SPREAD.
 enum { EPOCH_SPREAD = 1024 };
 

@@ -8,8 +8,8 @@
 // Sets the wall clock, as an offset from the engine's clock.
 void epoch_set_clock(struct engine *e, int64_t offset_us);
 
-// Records an epoch that some leader has used, as reported in a member list, in a status message or
-// by the application.
+// Records an epoch that some leader has used, as reported in a member list, in a `vers` or by the
+// application.
 void epoch_raise(struct engine *e, int64_t epoch);
 
 // Notes the epoch of a lease message that this node sent or received.

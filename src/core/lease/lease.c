@@ -139,9 +139,9 @@ static node_id node_to_name(const struct engine *e)
     return support_choose_member(e, deputy);
 }
 
-// Whether the lease is so close to expiry that a heartbeat sent now might arrive too late to stop
-// the backup leader from taking over. That node waits one maximum latency less than the others
-// (rule L3). A raised latency limit does not apply to a lease that was sized for the previous one.
+// Whether the lease is so close to its end that a heartbeat sent now might arrive too late to stop
+// the deputy from taking over (rule L3). If the gap has grown, the previous gap applies, because
+// the lease was sized for it.
 static bool is_late(const struct engine *e)
 {
     const struct renewal *counted = &e->lease.counted;
@@ -150,7 +150,7 @@ static bool is_late(const struct engine *e)
 }
 
 // Returns the time between regular heartbeats. While work depends on the role, enough of the lease
-// is always left to outlast a stall of 4/3 maximum latencies and then renew in time (rule L3).
+// is always left to outlast a stall of 4/3 gap and then renew in time (rule L3).
 static int64_t interval_ns(const struct engine *e)
 {
     int64_t length_ns = lease_length_ns(e), usual_ns = params_heartbeat_ns(&e->params, length_ns);
@@ -249,7 +249,7 @@ static bool counts(const struct engine *e, const struct renewal *renewal)
 }
 
 // Extends the lease, because the transport has acknowledged this renewal. The renewal also names
-// the backup leader, which from now on must confirm any heartbeat that is sent late.
+// the deputy, which from now on must confirm any heartbeat that is sent late.
 static void apply_renewal(struct engine *e, struct renewal renewal)
 {
     struct lease *lease = &e->lease;
@@ -340,8 +340,7 @@ void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
                        lease_waits_end_ns(e, false) > e->now_ns + e->params.gap_ns;
     lease->is_successor = is_successor;
     lease->claimed_ns = e->now_ns;
-    // Give up the attempt to become leader unless the transport acknowledges the claim within one
-    // lease duration.
+    // The claim is given up unless it counts within one lease (rule L3).
     lease->counted.end_ns = end_ns(e, e->now_ns);
     emit_note(fx, is_successor ? NOTE_INHERIT : NOTE_CLAIM, NAME_NONE);
     send_claim(e, fx);
@@ -570,9 +569,9 @@ void lease_expire(struct engine *e, struct effects *fx)
 
 // --- Hand-over ---------------------------------------------------------------------------------
 
-// Starts handing leadership to `successor`, which must confirm before this node steps down
-// (rule L5). That avoids stopping the service for a dead successor. It also makes the successor
-// read all its queued messages, so that it can lead at once afterwards.
+// Starts handing the role to `successor`, which must confirm before this node steps down (rule L5).
+// That avoids stopping the service for a dead successor. It also makes the successor read all its
+// queued messages, so that it can lead at once afterwards.
 void lease_hand_over(struct engine *e, node_id successor)
 {
     struct lease *lease = &e->lease;

@@ -7,12 +7,12 @@
 
 void lease_init(struct engine *e);
 
-// Starts or restarts this node's attempt to become leader. If the old leader chose it as successor
+// Starts or restarts this node's claim to the steady role. If the old leader chose it as successor
 // (`is_successor`), it does not wait for competing claims (rule L5).
 void lease_claim(struct engine *e, bool is_successor, struct effects *fx);
 
-// Ends this node's claim or leadership at once, without naming a successor. Does nothing if there
-// is neither.
+// Ends this node's claim or role at once, without naming a successor. Does nothing if there is
+// neither.
 void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *fx);
 
 // Handles a disconnection, and is also called before a connection. A lease that no other node can
@@ -24,14 +24,14 @@ void lease_link_down(struct engine *e, enum untag_reason reason, struct effects 
 void lease_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 void lease_retain(struct engine *e, bool retains, struct effects *fx);
 
-// Starts handing leadership to `successor`. This node steps down once the successor has confirmed
+// Starts handing the role to `successor`. This node steps down once the successor has confirmed
 // (rule L5).
 void lease_hand_over(struct engine *e, node_id successor);
 
 // Withdraws a hand-over that the successor has not confirmed yet.
 void lease_cancel_hand_over(struct engine *e);
 
-// Sends a `release` message, which gives up a lease or carries a follower's reply to the leader.
+// Sends a `release` message, which gives up a lease or carries a follower's response to the leader.
 // The caller may fill in more fields.
 struct message *lease_send_release(struct engine *e, struct effects *fx);
 
@@ -42,14 +42,14 @@ struct message *lease_send_member_heartbeat(struct engine *e, struct effects *fx
 // Whether this node must not claim, because it may be unable to receive (rule U6).
 bool lease_awaits_input(const struct engine *e);
 
-// Handles another process's lease message while this node leads or claims leadership (rule L4).
+// Handles another process's lease message while this node leads or claims the role (rule L4).
 void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx);
-// Makes this node send a heartbeat soon if it is the leader, for example to answer a join message.
+// Makes this node send a heartbeat soon if it is the leader, for example in response to an `init`.
 void lease_schedule_heartbeat(struct engine *e);
 // Returns when a heartbeat that is scheduled now will be sent, at the latest.
 int64_t lease_next_heartbeat_ns(const struct engine *e);
 
-// Call before recording the epoch of a status message or member list (rule L8).
+// Call before recording the epoch of a `vers` or member list (rule L8).
 void lease_epoch_reported(struct engine *e, int64_t epoch);
 
 // Call when the group's parameters have changed (rule V1).
@@ -59,9 +59,9 @@ void lease_params_changed(struct engine *e);
 // confirmed in time.
 void lease_expire(struct engine *e, struct effects *fx);
 
-// Sends leadership claims and heartbeats that are due, extends the lease for those that were
-// acknowledged, and emits the events. Leadership starts only if `is_timer` is set, because all
-// queued messages have been read then.
+// Sends the claims and heartbeats that are due, extends the lease for those that were acknowledged,
+// and emits the events. The role begins only if `is_timer` is set, because all queued messages have
+// been read then.
 void lease_due(struct engine *e, bool is_timer, struct effects *fx);
 int64_t lease_due_ns(const struct engine *e);
 

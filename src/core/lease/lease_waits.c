@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-// Placeholder for the process id of a leader's named successor, whose real id is not known.
+// Stands for the nonce of a leader's named successor, whose real nonce is not known.
 enum { SUCCESSOR_NONCE = 0 };
 
 static struct lease_wait no_wait(node_id who, uint64_t nonce)
@@ -60,9 +60,9 @@ static int64_t span_ns(const struct engine *e, const struct message *m, int64_t 
 
 // --- Messages ----------------------------------------------------------------------------------
 
-// After a hand-over, other nodes refrain from claiming leadership so that the chosen successor can
-// take over. This function ends that wait when a new leader sends its first heartbeat, or when the
-// successor declines or leaves (rule L5).
+// After a hand-over, other nodes do not claim the role, so that the chosen successor can take over.
+// This function ends that wait when a new leader sends its first heartbeat, or when the successor
+// declines or leaves (rule L5).
 static void end_successor_waits(struct engine *e, node_id sender, const struct message *m)
 {
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
@@ -198,7 +198,7 @@ void lease_waits_resume(struct engine *e)
     waits->resumed_ns = e->now_ns;
     waits->missed_length_ns = earlier(waits->length_ns, keepalive_ns);
     if (trusts_only_lease(e)) {
-        // A leader that was never heard has this node's lease, but may have a longer keepalive
+        // An unknown leader is assumed to have this node's lease, but may have a longer keepalive
         // (rule L1).
         waits->missed_length_ns = later(waits->length_ns, lease_length_ns(e));
     }
@@ -308,7 +308,8 @@ node_id lease_waits_take_timed_out(struct engine *e)
         if (wait->is_leader && wait->end_ns <= e->now_ns) {
             const struct node *node = nodes_get(&e->nodes, wait->who);
             wait->is_leader = false;
-            // A leader that has reconnected lost its role in the outage, and owes no heartbeat.
+            // A leader that has reconnected lost its role in the outage, so no heartbeat is due
+            // from it.
             if (node->has_rejoined && node->present) {
                 return NODE_ABSENT;
             }

@@ -20,8 +20,8 @@ void lease_waits_forget_epoch(struct engine *e);
 
 void lease_waits_init_received(struct engine *e, node_id sender);
 
-// Blocks this node's leadership claims for a while, so that the successor named by the old leader
-// can take over. The old leader calls this too (rule L5).
+// Blocks this node's claims for a while, so that the successor named by the old leader can take
+// over. The old leader calls this too (rule L5).
 void lease_waits_for_successor(struct engine *e, node_id successor, const struct message *release);
 
 // Call when this node has become the leader.
@@ -59,8 +59,7 @@ int64_t lease_waits_leader_until_ns(const struct engine *e);
 int64_t lease_waits_timeout_ns(const struct engine *e);
 
 // Processes one expired lease of another leader. Returns that leader if it has probably failed: it
-// has been silent for the maximum latency although this node's connection worked. Otherwise returns
-// NODE_ABSENT.
+// has been silent for a gap although this node's connection worked. Otherwise returns NODE_ABSENT.
 node_id lease_waits_take_timed_out(struct engine *e);
 
 #endif

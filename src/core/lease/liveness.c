@@ -6,8 +6,8 @@
 #include "core/membership/failure_detector.h"
 
 enum {
-    // An overdue member expires after this many rounds of a quarter gap. That covers a question and
-    // its response at the maximum latency. Counting rounds excludes the time in which this node
+    // An overdue member expires after this many rounds of a quarter gap. That covers one gap for a
+    // question and one for its response. Counting rounds excludes the time in which this node
     // itself was stalled or disconnected.
     ROUNDS_MAX = 9,
     MEMBERS_PER_INTERVAL = 16, // larger groups send proportionally less often

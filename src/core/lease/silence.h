@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Asks a silent member before it leaves (rule H6). A question is the key `ask` of a lease message.
-// Every node counts the questions that it hears, so one asker is enough for a group.
+// Every node counts the questions that it receives, so one asker is enough for a group.
 #ifndef CORE_LEASE_SILENCE_H
 #define CORE_LEASE_SILENCE_H
 

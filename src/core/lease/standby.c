@@ -10,7 +10,7 @@
 
 #include <stddef.h>
 
-// The candidates ranked 0 to RANKS_IN_ORDER claim leadership at fixed, staggered times. All others
+// The candidates ranked 0 to RANKS_IN_ORDER claim the role at fixed, staggered times. All others
 // use random delays (rule L2).
 enum { RANKS_IN_ORDER = 4 };
 
@@ -50,9 +50,8 @@ static int64_t preferred_ready_ns(const struct engine *e)
     return is_starting ? earlier(preferred_joined_ns(e) + 2 * gap_ns, limit_ns) : LONG_AGO_NS;
 }
 
-// Returns the earliest time at which this node may claim leadership. After a connection outage,
-// other nodes wait an extra two maximum latencies, so that the previous leader can reconnect and
-// claim first (rule L9).
+// Returns the earliest time at which this node may claim the role. After a connection outage, other
+// nodes wait two more gaps, so that the previous leader can reconnect and claim first (rule L9).
 static int64_t earliest_claim_ns(const struct engine *e)
 {
     const struct lease_waits *waits = &e->lease_waits;
@@ -65,7 +64,7 @@ static int64_t earliest_claim_ns(const struct engine *e)
     return at_ns;
 }
 
-// Records the last time at which this node was not allowed to claim leadership. Each candidate's
+// Records the last time at which this node was not allowed to claim the role. Each candidate's
 // staggered delay starts then, so that the best candidate claims first even after a long wait.
 void standby_note_blocked(struct engine *e)
 {
@@ -83,9 +82,9 @@ static bool may_inherit(const struct engine *e)
            lease_waits_end_ns(e, false) <= earlier(by_ns, e->now_ns + e->params.gap_ns);
 }
 
-// Returns when this node should claim leadership. After a suspend it first reads the queued
-// messages (rule J4). On a slow connection it waits, to avoid adding load (rule J6). After a failed
-// claim it waits for the normal retry interval.
+// Returns when this node should claim the role. After a suspend it first reads the queued messages
+// (rule J4). On a slow connection it waits, to avoid adding load (rule J6). After a failed claim it
+// waits for the normal retry interval.
 static int64_t claim_ns(const struct engine *e, uint32_t rank)
 {
     int64_t gap_ns = e->params.gap_ns;
@@ -99,8 +98,8 @@ static int64_t claim_ns(const struct engine *e, uint32_t rank)
     return !is_voting(e) && (link_ack_is_outstanding(e) || link_is_slow(e)) ? NEVER : at_ns;
 }
 
-// Claims leadership if the time has come. A low-ranked candidate first waits until all
-// better-ranked ones have had their chance, and then for a random delay (rule M5).
+// Claims the role if the time has come. A low-ranked candidate first waits until all better-ranked
+// ones have had their chance, and then for a random delay (rule M5).
 static void claim_due(struct engine *e, struct effects *fx)
 {
     struct standby *standby = &e->standby;
@@ -119,10 +118,10 @@ static void claim_due(struct engine *e, struct effects *fx)
     lease_claim(e, is_successor, fx);
 }
 
-// --- Answers to the leader ---------------------------------------------------------------------
+// --- Responses to the leader ---------------------------------------------------------------------
 
 // Returns how long this node would still have to wait if the leader handed over now; 0 if it could
-// lead at once. For an obstacle without a known end, that is one maximum latency (rule L5).
+// lead at once. For an obstacle without a known end, that is one gap (rule L5).
 static int64_t succession_delay_ns(const struct engine *e)
 {
     if (!is_eligible(e)) {
@@ -148,9 +147,9 @@ static bool preempts(const struct engine *e, node_id leader)
            e->config.preference.prefer > nodes_get(&e->nodes, leader)->preference.prefer;
 }
 
-// Handles the leader's heartbeat as a follower. The backup leader also sets a timer for now. Timers
-// fire only when the receive queue is empty, so the backup leader then knows that a later hand-over
-// message cannot be older than that timer (rule L5).
+// Handles the leader's heartbeat as a follower. The deputy also sets a timer for now. Timers fire
+// only when the receive queue is empty, so the deputy then knows that a later hand-over message
+// cannot be older than that timer (rule L5).
 static void handle_heartbeat(struct engine *e, node_id leader, const struct message *heartbeat)
 {
     struct standby *standby = &e->standby;
@@ -203,11 +202,11 @@ void standby_received(struct engine *e, node_id sender, const struct message *m)
     }
 }
 
-// --- Telling joining nodes about the lease (rule L1) ---------------------------------------------
+// --- Relaying the lease to newcomers (rule L1) ---------------------------------------------------
 
-// Schedules a message that tells a joining node how long the leader's lease still lasts, in case
-// the leader does not answer itself. Skipped for leases of up to twice the maximum latency, because
-// a joining node waits that long anyway.
+// Schedules a `wait`, which shows a newcomer how long the leader's lease still lasts, in case the
+// leader does not respond itself. A lease of up to two gaps needs none, because a newcomer waits
+// that long anyway.
 void standby_init_received(struct engine *e)
 {
     int64_t gap_ns = e->params.gap_ns;

@@ -114,10 +114,10 @@ void steady_note_effects(struct engine *e, const struct effects *fx)
     }
 }
 
-// Whether to ignore a heartbeat because its sender can send but not receive. Such a leader must not
-// keep the other nodes from electing a new one (rule F6). A heartbeat that names a backup leader is
-// accepted, because it shows that the sender receives from other nodes. Under voting, such a leader
-// loses its lease, unless the witness supports it.
+// Whether to ignore a heartbeat because its sender is one-way. Such a leader must not keep the
+// other nodes from electing a new one (rule F6). A heartbeat that names a deputy is accepted,
+// because it shows that the sender receives from other nodes. Under voting, such a leader loses its
+// lease, unless the witness supports it.
 static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
 {
     return nodes_get(&e->nodes, sender)->one_way_ns != 0 && m->type == MESSAGE_BEAT &&
@@ -168,7 +168,8 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
         candidates_announce_request(e);
         lease_waits_init_received(e, sender);
         liveness_received(e, sender, m);
-        // A restart or reconnection explains the member lists that the sender owes (rule L2).
+        // A restart or reconnection explains the member lists that the sender has failed to publish
+        // (rule L2).
         index_forget_misses(e, sender);
     } else if (!is_python_params(m)) {
         lease_epoch_reported(e, m->epoch);
@@ -189,8 +190,8 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
 
 // --- Other inputs ------------------------------------------------------------------------------
 
-// Handles a report that a process is gone. If this node is claiming leadership and still waiting
-// for that process's lease to expire, it restarts the claim as a forced one, which skips that wait
+// Handles a report that a process is gone. If this node is claiming the role and still waiting for
+// that process's lease to expire, it restarts the claim as a forced one, which skips that wait
 // (rule L6).
 static void note_gone(struct engine *e, const struct peer *peer, struct effects *fx)
 {
@@ -284,7 +285,7 @@ static void time_out_leader(struct engine *e, struct effects *fx)
         emit_note(fx, NOTE_LEASE_EXPIRED, nodes_name(&e->nodes, silent));
         failure_detector_lease_ended(e, silent, fx);
         // Forget the member lists that this leader failed to publish. Its failure explains them, so
-        // they are no sign of a network partition (rule L2).
+        // they are no sign of a partition (rule L2).
         index_forget_misses(e, silent);
     }
 }

@@ -12,8 +12,8 @@ void steady_link_up(struct engine *e);
 // Handles a disconnection. Call after updating `e->join.phase`.
 void steady_link_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 
-// Withdraws this node's leadership claim, or hands its leadership over. Call when the node is
-// disabled, loses its tie-breaking value or shuts down.
+// Withdraws this node's claim, or hands its role over. Call when the node is disabled, loses its
+// value or shuts down.
 void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 
 // Handles a `vers` that has a nonce and no `left`. Call before all other handlers.
@@ -28,8 +28,8 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
 // Call when the group's parameters have changed (rule V1).
 void steady_params_changed(struct engine *e);
 
-// Gives up this node's lease if it has expired, and cancels a hand-over of leadership that has
-// timed out. Call before each input.
+// Gives up this node's lease if it has expired, and cancels a hand-over that has timed out. Call
+// before each input.
 void steady_expire(struct engine *e, struct effects *fx);
 
 // Runs the due timers of the steady leader's election and lease. Called after each input.

@@ -175,7 +175,8 @@ static void send_state(const struct engine *e, struct effects *fx)
     m->shards = (struct shard_fields){s->setup.layout, shard_set_encode(&s->owns, s->bitmaps[0]),
                                       shard_set_encode(&s->wants, s->bitmaps[1])};
     mark_listed(e, &s->owns);
-    // The wait of rule N4 begins with the acknowledgement, but the owner's of rule N5 at once.
+    // The wait of rule N4 begins with the acknowledgement, but the owner's wait of rule N5 begins
+    // at once.
     int64_t ack_delay_ns = mark_listed(e, &s->wants) ? 0 : s->gap_ns / 8;
     // Replacing the newest keeps the oldest, which is the next to be acknowledged.
     s->pending_count -= s->pending_count == SHARD_PENDING_MAX;

@@ -105,7 +105,7 @@ enum drop codec_check_value(const uint8_t *bytes, size_t len)
 // Limit on the keys in a message, which bounds the search for duplicates.
 enum { KEYS_MAX = 64 };
 
-// The largest number that encodes a member's leadership preference (rule S3).
+// The largest number that encodes a member's preference for the steady role (rule S3).
 enum { PREFERENCE_MAX = UINT8_MAX };
 
 #if CORE_HAS_LEASE
@@ -272,8 +272,8 @@ static enum drop read_negated(struct reader *r, bool *is_false)
     return drop;
 }
 
-// Reads the `force_in` flag. The integers 0 and 1 are accepted too, because Python peers on the
-// Serf transport send 0 instead of false.
+// Reads the `force_in` flag. The integers 0 and 1 are accepted too, because Python nodes on Serf
+// send 0 instead of false.
 static enum drop read_force_in(struct reader *r, bool *truth)
 {
     const struct reader at = *r;
@@ -368,7 +368,7 @@ static enum drop read_data(struct reader *r, struct message *m)
 
 // Reads the value of a key that belongs to the channel for member lists (GROUP/@). On the main
 // channel, `buffer` is NULL and these keys are skipped. The exception is the key `steady`, which
-// there means that the sender resigns as leader.
+// there means that the sender resigns as steady leader.
 static enum drop read_view_channel_key(struct reader *r, enum key key,
                                        struct members_buffer *buffer, struct message *m)
 {

@@ -115,9 +115,8 @@ static void write_view_value(struct writer *w, enum key key, const struct messag
     }
 }
 
-// Writes the value of the key `steady` or `away` in a status message. Member lists use the same two
-// keys with other meanings, and are handled elsewhere.
-// The key `away` has the sender's number in a `vers`, and each member's in a member list.
+// Writes the value of the key `away`: the sender's number in a `vers`, and each member's in a
+// member list.
 static void write_away(struct writer *w, const struct message *m)
 {
     if (m->type == MESSAGE_VERS) {
@@ -271,8 +270,8 @@ static void write_entry(struct writer *w, enum key key, const struct message *m)
     }
 }
 
-// Whether the message must set the key `override`. Without it, a peer that runs the Python
-// implementation exits on receiving timing parameters this short (rule M1).
+// Whether the message must set the key `override`. Without it, a Python node exits on receiving
+// timing parameters this short (rule M1).
 static bool needs_override(const struct params *p)
 {
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;

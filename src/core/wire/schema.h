@@ -72,8 +72,8 @@ enum {
     KEYS_NAMED = CORE_HAS_LEASE ? KEY_COUNT : KEY_EPOCH,
 };
 
-// The parameter version sent to discover Python peers. It is lower than any real version, so they
-// reply with their own parameters (rule J1).
+// The parameter version sent to discover Python nodes. It is lower than any real version, so they
+// respond with their own parameters (rule J1).
 enum { VERSION_PROBE = -1 };
 
 extern const struct name schema_key_names[KEYS_NAMED];
