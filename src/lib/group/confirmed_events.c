@@ -54,7 +54,8 @@ static void drop(void *context, struct register_entry *entry)
 
 // --- Facts ---------------------------------------------------------------------------------------
 
-// Only a broker sends wills, and only the group's single transport can take all members with it.
+// Only a broker sends wills, and only the failure of the group's single transport can make all
+// members leave at once.
 static bool needs_proof(const struct actor_link *link)
 {
     if (link->bond != NULL || link->ops->publish == NULL) {

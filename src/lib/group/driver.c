@@ -133,7 +133,8 @@ static void copy_name(char to[NAME_MAX_BYTES + 1], struct name name)
     to[name.len] = '\0';
 }
 
-// Updates the cached leader names, index and member count, which the public getters return.
+// Updates what the public getters return: the turn holder, the steady leader, the index and the
+// number of members.
 static void cache_event(struct actor *actor, const struct event *event)
 {
     switch (event->type) {
@@ -317,7 +318,8 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
     const struct actor_link *link = actor->link;
     uint8_t packet[MESSAGE_MAX_BYTES];
     if (actor->withholds_offers && message->type == MESSAGE_RELEASE && message->lease.offer) {
-        // Do not send this request to replace the leader: actor_suspend_preempt() is in effect.
+        // Do not send this request to replace the steady leader: actor_suspend_preempt() is in
+        // effect.
         return;
     }
     // A station's parameters must never replace a member's, so it sends them only as a probe, which
@@ -543,8 +545,8 @@ static void deliver_ack(struct actor *actor, int64_t now_ns)
     }
 }
 
-// Tells the engine the offset between the wall clock and CLOCK_BOOTTIME, from which it derives
-// fencing tokens (rule L8). The offset rarely changes: only when the wall clock is set.
+// Passes the engine the offset between the wall clock and CLOCK_BOOTTIME, from which it derives
+// epochs (rule L8). The offset rarely changes: only when the wall clock is set.
 static void update_wall_clock(struct actor *actor, int64_t now_ns)
 {
     enum { TOLERANCE_US = 100000 };
@@ -667,7 +669,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .lacks_presence = kind.lacks_presence,
         .has_ghosts = link->ops->ghosts,
         .asking = silence_policy(&kind, config->ask_after_ns),
-        // On an encrypted link, replace a departed leader only when its time would have run out
+        // On an encrypted link, replace a departed turn holder only when its turn would have ended
         // anyway: the report of its departure is not authenticated, and could be forged.
         .takeover = link->seal != NULL ? TAKEOVER_SLOT : config->takeover,
         .steady_lease_ns = config->lease_ns,

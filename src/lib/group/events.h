@@ -15,7 +15,7 @@ struct event_listener {
     const char *group, *node;
     actor_event_fn *on_event; // NULL: events are discarded
     void *context;
-    // When this node's three roles expire: turn holder, steady leader and member rank.
+    // When this node's three roles expire: the turn, the steady role and the index.
     const _Atomic int64_t *until_ns;
 };
 
@@ -25,8 +25,9 @@ struct event_listener {
 void events_emit(const struct event_listener *to, const struct event *event, uint32_t members,
                  bool was_steady);
 
-// Returns the time until which this node may act as leader. That is the planned end `ends_ns`, or
-// earlier if its lease, which each acknowledged packet renews, expires first (rule J3).
+// Returns the time until which this node may act as turn holder. That is the turn's planned end
+// `ends_ns`, or the keepalive limit if that is earlier. Each acknowledged packet moves that limit
+// (rule J3).
 int64_t events_turn_until_ns(const struct event_listener *to, int64_t ends_ns);
 
 // Fills in the event's group, node and times, and delivers the event.

@@ -92,7 +92,7 @@ static const char *leave_cause(enum member_reason reason)
     return "?";
 }
 
-// Returns a phrase that says when another node may replace a lost leader (rule H2).
+// Returns a phrase that says when another node may replace a lost turn holder (rule H2).
 static const char *takeover_text(enum takeover takeover)
 {
     switch (takeover) {
@@ -207,8 +207,8 @@ static void record_event(const struct recording *recording, const struct event *
 
 // --- Notes ---------------------------------------------------------------------------------------
 
-// The text for each diagnostic of the election engine that explains an unexpected or missing
-// leader. Diagnostics without an entry here are not recorded.
+// The text for each diagnostic of the election engine that explains an unexpected or missing turn
+// holder or steady leader. Diagnostics without an entry here are not recorded.
 static const struct {
     enum explain_topic topic;
     bool has_name; // `phrase` is printed after the node's name
@@ -268,8 +268,8 @@ static const struct {
                    "the operator has overridden the quorum -> this node may lead on its own vote"},
 };
 
-// Whether this diagnostic means that the node it names is about to become the leader. The event
-// that reports the new leader comes later, after the wait for competing claims.
+// Whether this diagnostic means that the node it names is about to hold the turn. The event that
+// reports the new turn holder comes later, after the wait for colliding beacons.
 static bool begins_turn(enum note note)
 {
     return note == NOTE_JOIN_RING || note == NOTE_NEXT_TURN || note == NOTE_REPEAT_TURN ||

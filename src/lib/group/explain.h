@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A history of sentences that explain a node's current role. Each topic keeps its own latest
-// entries, so that frequent leader changes cannot push out rarer entries, such as why a node left.
+// entries, so that the frequent changes of the turn holder cannot push out rarer entries, such as
+// why a node left.
 #ifndef LIB_GROUP_EXPLAIN_H
 #define LIB_GROUP_EXPLAIN_H
 
@@ -28,7 +29,7 @@ struct explain_entry {
 
 // Zero-initialize, then set `takeover`. Release with explain_free().
 struct explain_log {
-    enum takeover takeover; // a copy of the group's failover policy
+    enum takeover takeover; // a copy of the setting `takeover`
     uint64_t count;
     // The other node that last became the turn holder; "": none.
     char leader[NAME_MAX_BYTES + 1];
@@ -52,7 +53,7 @@ static inline struct explain_time explain_now(void)
 }
 
 // Adds a sentence to the history if this output of the election engine is worth explaining.
-// `gap_ns` is the group's configured maximum message latency.
+// `gap_ns` is the group's gap.
 void explain_record(struct explain_log *history, struct explain_time at,
                     const struct effect *effect, int64_t gap_ns);
 void explain_record_link_down(struct explain_log *history, struct explain_time at,

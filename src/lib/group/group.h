@@ -20,7 +20,7 @@
 #include <stdatomic.h>
 
 // Appended to a group's name to form the channel for member lists. The lists need their own channel
-// because the Python implementation exits if it receives one. No valid group name has this suffix.
+// because a Python node exits if it receives one. No valid group name has this suffix.
 #define VIEWS_SUFFIX "/@"
 enum { CHANNEL_MAX = NAME_MAX_BYTES + sizeof VIEWS_SUFFIX };
 
@@ -69,7 +69,7 @@ struct drop_stats {
 enum { ROLE_COUNT = 3 };
 
 // Callbacks of an alternative election, which replaces the built-in one. Strict groups use them to
-// elect the leader with Raft.
+// elect a Raft leader.
 struct election_ops {
     // Passes on a message from another node. Returns true if the message belonged to this election.
     bool (*on_message)(void *context, const char *sender, const void *bytes, size_t len);
@@ -115,15 +115,15 @@ struct actor {
     bool is_stand_in; // this is the membership with which a station has stepped in
     bool emits_raw;   // the application wants raw events
     bool is_handshake_unacked;
-    // True once the warning about missing acknowledgements (rule J3) has been logged. Reset
-    // when this node becomes the leader.
+    // True once the warning about missing acknowledgements (rule J3) has been logged. Reset when
+    // this node begins to hold a turn.
     bool is_unacked;
     bool awaits_silent_leader; // as of the last step; the log has said so
     bool has_blamed_callback;  // the warning about a blocking callback has been logged
-    // Set by actor_retain_lease(): after stepping down as leader, this node keeps its lease until
-    // the application has stopped its work (rule L7).
+    // Set by actor_retain_lease(): after stepping down as steady leader, this node keeps its lease
+    // until the application has stopped its work (rule L7).
     bool retains_lease;
-    bool retains_shards; // likewise, set by actor_retain_shards()
+    bool retains_shards; // set by actor_retain_shards(): the same rule for each shard
     // Set by actor_suspend_preempt(): this node does not ask to take over (rule L10).
     bool withholds_offers;
     // The wall clock minus CLOCK_BOOTTIME, as last passed to the engine (rule L8).
@@ -136,8 +136,7 @@ struct actor {
     int64_t last_send_ns; // when the last packet that needs an acknowledgement was sent
     // The send time of the latest acknowledged packet, exactly as the transport reported it.
     int64_t acknowledged_ns;
-    // When this node last sent a claim to the turn (`beacon`), and a claim or heartbeat for the
-    // steady role (`renewal`).
+    // When this node last sent a beacon, and a claim or heartbeat for the steady role (`renewal`).
     struct send_window beacon, renewal;
     int64_t
         accepted_ns; // send time of a renewal whose acceptance the engine has yet to learn, or 0
@@ -148,16 +147,16 @@ struct actor {
     // before that request is processed.
     _Atomic int64_t until_ns[ROLE_COUNT];
     unsigned given_up;
-    // The redundant transports, one bit each, that have missed this node's join messages because
-    // they were not connected yet. When one connects, the messages are sent again (rule B1).
-    // Cleared when this node takes a role or learns of a leader.
+    // The redundant transports, one bit each, that have missed this node's `init` and `vers`
+    // because they were not connected yet. When one connects, the messages are sent again
+    // (rule B1). Cleared when this node takes a role, or learns of a turn holder or steady leader.
     unsigned unjoined;
     uint32_t other_groups; // the number in the last INPUT_GROUPS
     bool has_volunteered;  // the engine has had INPUT_VOLUNTEER
     struct role_requests requests;
     // The names of the turn holder and of the steady leader, as last reported in events.
     char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1];
-    // This node's rank among the members and the number of members, as last reported in events.
+    // This node's index and the number of members, as last reported in events.
     uint32_t index, total;
     struct peer_events peer_events;
     struct confirmed_events *confirmed;    // NULL: the application gets prompt joins and leaves

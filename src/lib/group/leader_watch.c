@@ -35,7 +35,7 @@ void leader_watch_run(struct actor *actor)
 int64_t leader_watch_deadline_ns(const struct actor *actor)
 {
     const struct leader_watch *watch = &actor->leader_watch;
-    // A node that leaves forgets the leader, although that leader's lease has not ended.
+    // A node that leaves forgets the steady leader, although that leader's lease has not ended.
     if (watch->on_change == NULL || actor->link->shutdown) {
         return NEVER;
     }

@@ -17,8 +17,8 @@ struct leader_watch {
 // the link's lock, and the result is valid until the engine's next step.
 const char *leader_watch_current(const struct actor *actor);
 
-// Calls `on_change` if the leader differs from the one that was last reported. Call it from an
-// event's callback, or when the deadline has passed.
+// Calls `on_change` if the steady leader differs from the one that was last reported. Call it from
+// an event's callback, or when the deadline has passed.
 void leader_watch_run(struct actor *actor);
 
 // Returns when leader_watch_run() is due, or NEVER. Each step of the engine may change that time.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The guarantee of `hold` needs the same lease on all hosts. Each heartbeat shows the steady
-// leader's, so a holder compares it with its own.
+// leader's, so a node with `hold` compares it with its own.
 #ifndef LIB_GROUP_LEASE_COMPARISON_H
 #define LIB_GROUP_LEASE_COMPARISON_H
 

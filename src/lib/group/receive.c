@@ -104,8 +104,8 @@ static void receive_app_message(struct actor *actor, const struct message *messa
     }
 }
 
-// Marks the sender, and all nodes in a received member list, as present (rule H1). Messages
-// that set parameters are ignored, because Python nodes forward them under another node's name.
+// Marks the sender, and all nodes in a received member list, as present (rule H1). A `vers` without
+// a nonce is ignored, because Python nodes forward it under another node's name.
 static void confirm_peers(struct peers *peers, const struct message *m)
 {
     bool is_from_node = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
@@ -121,9 +121,8 @@ static void confirm_peers(struct peers *peers, const struct message *m)
 
 // --- Packets -------------------------------------------------------------------------------------
 
-// Schedules a request for the sender's metadata if that is still unknown (rule S7). Nodes
-// that run the Python implementation have no metadata, so the message types that they send are
-// ignored.
+// Schedules a request for the sender's metadata if that is still unknown (rule S7). Python nodes
+// have no metadata, so the message types that they send are ignored.
 static void note_sender(struct actor *actor, const struct message *m)
 {
     if (m->type == MESSAGE_BEAT || (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left)) {
@@ -288,8 +287,8 @@ static unsigned transports_down(const struct actor_link *link)
     return down;
 }
 
-// Sends this node's join messages again when a redundant transport connects late. Members that only
-// this transport reaches have missed the first ones (rule B1). Each transport causes at most
+// Sends this node's `init` and `vers` again when a redundant transport connects late. Members that
+// only this transport reaches have missed the first ones (rule B1). Each transport causes at most
 // one repeat, so that an unstable transport cannot keep restarting the join.
 static void join_again(struct actor *actor)
 {

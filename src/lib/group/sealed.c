@@ -25,7 +25,7 @@ enum { ACK_GAPS_MAX = 8, PACE_FACTOR = 4 };
 
 // Returns when the next handshake must be sent or the next challenge times out. Retries would only
 // add load to a slow server, so both wait for the server to acknowledge the last handshake, for at
-// most 8 times the maximum message latency (rule K3).
+// most 8 gaps (rule K3).
 static int64_t handshake_deadline_ns(const struct actor *actor)
 {
     int64_t due_ns = guard_deadline_ns(actor->guard);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Emits a `renew` event when the time until which this node may act as leader changes.
+// Emits a `renew` event when the time until which this node may act as turn holder changes.
 #include "turn_report.h"
 
 void turn_report_event(struct turn_report *report, const struct event_listener *to,
@@ -23,7 +23,7 @@ void turn_report_update(struct turn_report *report, const struct event_listener 
         return;
     }
     if (until_ns < report->until_ns) {
-        report->ends_ns = until_ns; // the leadership period was shortened, so it now ends earlier
+        report->ends_ns = until_ns; // the turn was shortened, so it now ends earlier
     }
     report->until_ns = until_ns;
     events_emit_other(to, &(struct actor_event){.type = ACTOR_EVENT_RENEW,

@@ -13,7 +13,7 @@
 
 struct membership {
     struct actor_callbacks callbacks;
-    char holder[NAME_MAX_BYTES + 1]; // of the turn, as last reported
+    char holder[NAME_MAX_BYTES + 1]; // the turn holder, as last reported
     bool has_ended;
 };
 
@@ -81,7 +81,7 @@ static void set_cycle(struct actor_config *config, double cycle_s)
     enum { GAPS_IN_A_CYCLE_MIN = 3, GAP_PERCENT = 15 };
     int64_t cycle_ns = nanoseconds(cycle_s);
     actor_config_set_cycle(config, cycle_ns);
-    // A cycle that is too short for the default gap gets one in the default proportion.
+    // A cycle that is too short for the default gap gets a gap in the default proportion.
     if (cycle_ns > 0 && cycle_ns < GAPS_IN_A_CYCLE_MIN * params_default.gap_ns) {
         actor_config_set_gap(config, cycle_ns / 100 * GAP_PERCENT);
     }
