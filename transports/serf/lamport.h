@@ -3,8 +3,8 @@
 //
 // Gossip is probabilistic: with five agents and the "local" profile, an agent misses about one
 // event in twenty and receives it up to 30 s later, in a state sync with another agent. After a
-// partition heals, the other side's events arrive the same way, regardless of age. An old claim to
-// leadership would then be mistaken for a current one.
+// partition heals, the other side's events arrive the same way, regardless of age. An old beacon or
+// claim would then be mistaken for a current one.
 //
 // An event has no timestamp, but its Lamport time exceeds every time that the sending agent has
 // seen. An event is therefore stale if its time is below a time seen here 2 s earlier, which every

@@ -32,7 +32,8 @@ static void list_tag(struct leftovers *self, const char *name, struct leftover t
     }
 }
 
-// The questions together outlast the node's keepalive, for which a frozen leader may act (L6).
+// The questions together outlast the node's keepalive, for which a frozen steady leader may act
+// (rule L6).
 void leftovers_list_node(struct leftovers *self, const char *name, uint64_t incarnation,
                          uint64_t keepalive_s, int64_t now_ms)
 {

@@ -104,8 +104,8 @@ void serf_rpc_watch(struct serf_rpc *rpc, const char *event);
 void serf_rpc_stats(struct serf_rpc *rpc);
 void serf_rpc_members(struct serf_rpc *rpc);
 // Sets a tag on the agent, and in the same update deletes the tag `replaced` unless that is NULL.
-// The agent responds after broadcasting a change of its tags, which can take seconds, and answers
-// no other request until then.
+// The agent responds after broadcasting a change of its tags, which can take seconds, and responds
+// to no other request until then.
 void serf_rpc_tag(struct serf_rpc *rpc, const char *key, const char *text, const char *replaced);
 void serf_rpc_delete_tag(struct serf_rpc *rpc, const char *key);
 void serf_rpc_event(struct serf_rpc *rpc, const char *name, const void *payload, size_t len);

@@ -40,7 +40,7 @@ enum {
     NAME_MAX_BYTES = LEFTOVER_NAME_MAX,
     KEY_MAX = 512,
     ERROR_MAX = 512,
-    AGENT_MAX = 512,  // no longer name of a Serf agent fits into an event
+    AGENT_MAX = 512,  // a longer name of a Serf agent does not fit into an event
     NUMBER_MAX = 24,  // buffer size for an incarnation as text, with a sign before it
     RESPOND_MS = 500, // the least time between two responses of this node, which all askers read
 };
@@ -577,7 +577,8 @@ static int64_t restoration_end_ms(const struct serf_presence *p, const struct pe
     return p->listed_ms < seen->restore_by_ms ? seen->restore_by_ms : 0;
 }
 
-// A tag that vanishes from a living agent without a farewell is no will at first (rule H1).
+// A tag that vanishes from a living agent without a farewell does not show at once that its node is
+// gone (rule H1).
 static void await_restoration(struct serf_presence *p)
 {
     for (struct peer_tag *seen = p->seen; seen != NULL; seen = seen->next) {

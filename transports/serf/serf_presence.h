@@ -5,12 +5,12 @@
 // tag that disappears with its agent shows that the node is gone. A reload makes a living agent
 // drop its tags, so a node has the time to set its tag again.
 //
-// A node that stops in order replaces its tag by a farewell, PREFIX/@left/NODE, which has its
+// A node that stops gracefully replaces its tag by a farewell, PREFIX/@left/NODE, which has its
 // incarnation. Unlike the node's last event, a tag reaches every agent in the end. leftovers.h says
 // when farewells and the tags of crashed nodes are deleted.
 //
 // This module uses its own RPC connection, separate from the one for packets, because an agent
-// answers no other request on a connection while it broadcasts a tag change.
+// responds to no other request on a connection while it broadcasts a tag change.
 #ifndef TRANSPORTS_SERF_SERF_PRESENCE_H
 #define TRANSPORTS_SERF_SERF_PRESENCE_H
 
