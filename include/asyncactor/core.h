@@ -35,10 +35,11 @@ struct actor_core_config {
     const char *name; // 1 to 64 bytes, unique in the group
     // Identifies this run of the node: random, 1 to 2^53 - 1, and different at each start.
     uint64_t number;
-    // The length of one leadership period (0: 10 s) and the maximum message latency (0: 1.5 s). A
-    // node that joins a running group adopts the group's values.
+    // The cycle is the length of one turn (0: 10 s). The gap is the longest time that a packet may
+    // take to reach the other nodes (0: 1.5 s). A node that joins a running group adopts the
+    // group's values.
     int64_t cycle_ns, gap_ns;
-    int value; // if two nodes claim the leadership at once, the higher value wins
+    int value; // if the beacons of two nodes collide, the higher value wins
     // A leader steps down when its last acknowledged packet is this old; 0: no limit.
     int64_t lease_ns;
     bool hears_itself; // the transport may echo this node's packets

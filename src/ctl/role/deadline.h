@@ -8,7 +8,7 @@
 // The time limits for stopping a command. Points in time are on CLOCK_BOOTTIME.
 struct deadline {
     int64_t until_ns;     // the command must be dead by this time
-    int64_t gap_ns;       // maximum message latency (--gap); scales the safety margins
+    int64_t gap_ns;       // the gap, which scales the safety margins
     int64_t notice_ns;    // minimum time from SIGTERM to the last safe moment for SIGKILL
     int64_t grace_ns;     // the maximum time between SIGTERM and SIGKILL
     int64_t term_sent_ns; // when SIGTERM was sent; 0: not yet

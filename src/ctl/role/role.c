@@ -180,8 +180,8 @@ void role_disconnect(struct role *role, int64_t now_ns)
 
 int64_t role_gap_ns(const struct role *role)
 {
-    // Return the maximum message latency (`gap_ns`), but at most 3/5 of the lease time. An ordinary
-    // lease lasts at least twice `gap_ns`, so the limit affects only unusually short leases.
+    // Return the gap, but at most 3/5 of the lease. An ordinary lease lasts at least two gaps, so
+    // the limit affects only unusually short leases.
     return role->span_ns > 0 ? MIN(role->gap_ns, role->span_ns / 5 * 3) : role->gap_ns;
 }
 

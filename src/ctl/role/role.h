@@ -22,7 +22,7 @@ struct role {
     bool is_held;      // this node currently has the leadership or lock
     bool is_retained;  // the leadership has ended, but the agent keeps the lease for the command
     int64_t until_ns;  // the command must be dead by this time; kept after the role has ended
-    int64_t gap_ns;    // the group's maximum message latency (--gap)
+    int64_t gap_ns;    // the group's gap
     int64_t span_ns;   // longest remaining lease time seen in any event; 0: no event yet
     int64_t ends_ns;   // planned end of the turn; may be later than `until_ns`
     int64_t turn_ns;   // longest time until `ends_ns` seen in any event
@@ -38,13 +38,12 @@ struct role {
 void role_event(struct role *role, const struct json_t *event, int64_t now_ns);
 
 // Handles the loss of the connection to the agent. If the agent has died, another node may take
-// over after the maximum message latency (`gap_ns`; rule L6), so the command's deadline is
-// cut to half that time from now. A lock is lost immediately.
+// over after one gap (rule L6), so the command's deadline is cut to half a gap from now. A lock is
+// lost immediately.
 void role_disconnect(struct role *role, int64_t now_ns);
 
 // Returns the duration that scales the safety margins before the lease's end. This is the group's
-// maximum message latency (--gap), reduced if the agent grants only short leases, as with Raft or a
-// short keepalive.
+// gap, reduced if the agent grants only short leases, as with Raft or a short keepalive.
 int64_t role_gap_ns(const struct role *role);
 
 // Returns whether the agent and this process use the same clock: the agent's timestamp `mono` in

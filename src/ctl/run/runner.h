@@ -17,8 +17,8 @@ struct run_settings {
     // The runner's name in the agent's messages is `command`, followed by `subject` if that is set.
     const char *command, *subject;
     const char *lock;   // ROLE_LOCK only: URL path of the lock's event stream
-    int64_t gap_ns;     // ROLE_LOCK only: maximum message latency, which lock events omit
-    int64_t grace_ns;   // time from SIGTERM to SIGKILL; negative: the maximum message latency
+    int64_t gap_ns;     // ROLE_LOCK only: the gap, which lock events omit
+    int64_t grace_ns;   // time from SIGTERM to SIGKILL; negative: the gap
     int64_t timeout_ns; // how long to wait for leadership or the lock; 0: indefinitely
     bool never_waits;   // run the task once if the node leads or has the lock now, else exit
     bool is_address;    // the task holds addresses, and has a `view`

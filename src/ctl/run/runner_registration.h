@@ -27,10 +27,9 @@ struct runner_registration {
 };
 
 // Prepares this process's registration with the agent. `grace_ns` is the time that the command gets
-// to stop; if negative, the group's maximum message latency (--gap) is used. With `is_once`, this
-// process never causes the leadership to move to another node. With `is_address`, other runners
-// start after it and stop before it. With `is_confined`, the agent may give up the role if all
-// processes freeze.
+// to stop; if negative, the group's gap is used. With `is_once`, this process never causes the role
+// to move to another node. With `is_address`, other runners start after it and stop before it. With
+// `is_confined`, the agent may give up the role if all processes freeze.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
                               bool is_once, bool is_address, bool is_confined);
 

@@ -212,8 +212,8 @@ static void reap(struct watch *watch)
 
 // --- Orders --------------------------------------------------------------------------------------
 
-// Gives the command half the maximum message latency (`gap_ns`) to stop, as role_disconnect() does,
-// because the agent may be dead and another node may be taking over (rule L6).
+// Gives the command half a gap to stop, as role_disconnect() does, because the agent may be dead
+// and another node may be taking over (rule L6).
 static void limit_deadline(struct watch *watch)
 {
     if (!watch->start.is_lock) {

@@ -30,7 +30,7 @@ enum topics {
 struct bloc_settings {
     const char *endpoint; // listening address for shard index clients; NULL: disabled
     int64_t timeout_ns;   // a client is dropped after this time without a request
-    int64_t settle_ns;    // wait before clients get indexes; 0: derived from timeout and latency
+    int64_t settle_ns;    // wait before clients get indexes; 0: derived from timeout and gap
 };
 
 struct redis_settings {

@@ -120,9 +120,9 @@ void retained_shards(struct retained_topics *topics, const struct actor *actor,
 
 // --- Leaders -------------------------------------------------------------------------------------
 
-// Publishes this node as the turn holder, with a lifetime of at most one rotation period plus the
-// maximum latency. The broker rounds the expiry to whole seconds; if the message would then expire
-// while this node still leads, another renewal is scheduled.
+// Publishes this node as the turn holder, with a lifetime of at most one cycle plus one gap. The
+// broker rounds the expiry to whole seconds; if the message would then expire while this node still
+// holds the turn, another renewal is scheduled.
 void retained_renew(struct retained_topics *topics, struct retained_now now)
 {
     int64_t ttl_ms = (topics->cycle_ns + topics->gap_ns) / NS_PER_MS;

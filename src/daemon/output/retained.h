@@ -18,7 +18,7 @@ struct retained_now {
 
 struct retained_topics {
     struct actor_link *link;
-    int64_t cycle_ns, gap_ns; // leader rotation period, and maximum message latency
+    int64_t cycle_ns, gap_ns; // the group's cycle and gap
     int64_t drain_ns;         // --drain: how long a new member list may wait to take effect
     int64_t leads_since_ms;   // when this node became the turn holder; 0: it is not
     int64_t leads_until_ns;

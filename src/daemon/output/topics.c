@@ -74,8 +74,8 @@ static void set_timer(struct publisher *publisher)
 }
 
 // Clears the retained topics when the group has had no turn holder for too long, since they then
-// name nodes that have left. If the timer is late by more than the maximum message latency, this
-// process was stalled and may have unread messages, so the timeout restarts instead.
+// name nodes that have left. If the timer is late by more than a gap, this process was stalled and
+// may have unread messages, so the timeout restarts instead.
 static void on_vacant(struct publisher *publisher, int64_t late_ns)
 {
     if (late_ns > publisher->state->gap_ns) {

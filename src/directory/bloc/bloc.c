@@ -224,8 +224,8 @@ static int64_t default_settle_ns(const struct bloc_settings *settings, int64_t g
     return sessions_settle_min_ns(settings->timeout_ns, gap_ns) + gap_ns + NS_PER_S / 2;
 }
 
-// Returns the largest message latency (--gap), in steps of 10 ms, that the given --bloc-timeout and
-// --bloc-settle allow, or 0 if there is none.
+// Returns the largest gap, in steps of 10 ms, that the given --bloc-timeout and --bloc-settle
+// allow, or 0 if there is none.
 static int64_t largest_gap_ns(int64_t timeout_ns, int64_t settle_ns)
 {
     const int64_t step_ns = 10 * NS_PER_MS;

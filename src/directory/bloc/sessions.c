@@ -10,7 +10,7 @@
 
 #define NEVER INT64_MAX
 // The shortest interval at which the leader broadcasts the table of client indexes. The computed
-// interval is shorter only if --bloc-settle is too short for the maximum message latency.
+// interval is shorter only if --bloc-settle is too short for the gap.
 #define PERIOD_MIN_NS (200 * NS_PER_MS)
 
 // A client's poll or departure is broadcast twice, to survive the loss of one packet.
@@ -25,8 +25,8 @@ struct session {
     bool is_from_table;  // known only from the leader's index table, not from a client request
 };
 
-// The configured times (--bloc-timeout, --bloc-settle and the maximum message latency), and the
-// times derived from them.
+// The configured times (--bloc-timeout, --bloc-settle and the gap), and the times derived from
+// them.
 struct sessions_times {
     int64_t timeout_ns, settle_ns, gap_ns;
     int64_t late_ns;     // a longer pause between calls means that the process was suspended
@@ -80,11 +80,10 @@ static bool times_fit(const struct sessions *s)
     return s->times.settle_ns >= sessions_settle_min_ns(s->times.timeout_ns, s->times.gap_ns);
 }
 
-// Sets the maximum message latency `gap_ns`, and derives the other times from it. The wait before a
-// new index table takes effect (`settle_ns`) is the sum of four times, so that all old indexes have
-// expired by then: an agent uses a table for `validity_ns` after the leader's last broadcast, the
-// broadcast may be delayed by `gap_ns` plus `late_ns`, and a client keeps its index for up to
-// `timeout_ns`.
+// Sets the gap, and derives the other times from it. The wait before a new index table takes effect
+// (`settle_ns`) is the sum of four times, so that all old indexes have expired by then: an agent
+// uses a table for `validity_ns` after the leader's last broadcast, the broadcast may be delayed by
+// `gap_ns` plus `late_ns`, and a client keeps its index for up to `timeout_ns`.
 bool sessions_set_gap(struct sessions *s, int64_t gap_ns)
 {
     struct sessions_times *times = &s->times;

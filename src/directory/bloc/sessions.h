@@ -24,12 +24,12 @@ struct sessions;
 struct sessions *sessions_new(int64_t timeout_ns, int64_t settle_ns);
 void sessions_free(struct sessions *sessions);
 
-// Returns the minimum wait before new client indexes take effect, for a message latency of at most
-// `gap_ns`. The wait is long enough for every client to poll again and give up its old index.
+// Returns the minimum wait before new client indexes take effect, for the given gap. The wait is
+// long enough for every client to poll again and give up its old index.
 int64_t sessions_settle_min_ns(int64_t timeout_ns, int64_t gap_ns);
 
-// Sets the maximum message latency (--gap). Call first, and whenever it changes. Returns false if
-// the configured wait (--bloc-settle) is too short for this latency; clients then get no indexes.
+// Sets the gap. Call first, and whenever it changes. Returns false if the configured wait
+// (--bloc-settle) is too short for this gap; clients then get no indexes.
 bool sessions_set_gap(struct sessions *sessions, int64_t gap_ns);
 
 // The member list that the group has agreed on: the names in index order, and this node's index.

@@ -29,7 +29,7 @@ struct link_group_ops {
     // Returns the engine's next deadline, or NEVER. Queried after calls that may change the
     // deadline.
     int64_t (*deadline_ns)(const struct link_group *handle);
-    // Returns the group's current `gap` parameter, the maximum latency that the protocol assumes.
+    // Returns the group's current gap.
     int64_t (*gap_ns)(const struct link_group *handle);
     // Whether a shutdown waits: for shards that another node can take, or a station's last report.
     bool (*may_hand_over)(const struct link_group *handle);

@@ -389,8 +389,8 @@ static size_t on_probe(void *host, const char *group, void *packet)
 }
 
 // Returns how long the transport may delay reads in order to batch them: a tenth of the smallest
-// message latency bound (`gap`) of any group (rule M5). A bound above the default does not
-// lengthen the delay, because lease renewals and the shutdown also wait for responses.
+// gap of any group (rule M5). A gap above the default does not lengthen the delay, because lease
+// renewals and the shutdown also wait for responses.
 static int64_t on_batch(void *host)
 {
     const struct actor_link *link = host;

@@ -14,7 +14,7 @@ enum {
     SENDER_IDLE_S = 3600, // the entry of a process that has been silent for this long may be reused
     HELD_BYTES_MAX = 256 * 1024,
     MARKS = 64,
-    // How often a challenge is sent: at once, then after 1/4, 1/2 and 1 times the maximum latency.
+    // How often a challenge is sent: at once, then after 1/4, 1/2 and 1 gap.
     CHALLENGES = 4,
     // Challenge timeouts are multiplied by 1 + (number of processes) / CROWD (rule M5).
     CROWD = 16,

@@ -24,7 +24,7 @@ struct guard_time {
     int64_t now_ns; // monotonic
     int64_t wall_s; // wall clock; need not be correct
     int64_t gap_ns, cycle_ns;
-    // The base interval of handshake retries: the maximum message latency, or more on a slow link.
+    // The base interval of handshake retries: the gap, or more on a slow link.
     int64_t pace_ns;
 };
 

@@ -62,8 +62,8 @@ struct referee_config {
     // The deadline for a successor (invariant I15) is checked only with TAKEOVER_AT_ONCE.
     enum takeover takeover;
     bool is_crowded; // all nodes start at once on a slow broker (invariant I18)
-    // Messages may be lost or arrive later than the maximum latency. Invariants I1 to I4 and I11
-    // are then skipped; the weaker invariant I8 limits how long two leaders may overlap.
+    // Messages may be lost or take longer than the gap. Invariants I1 to I4 and I11 are then
+    // skipped; the weaker invariant I8 limits how long two leaders may overlap.
     bool lossy;
     unsigned waived; // bit mask of invariants to skip
     // For how many cycles two steady leaders may coexist, in runs where messages reach only some

@@ -119,11 +119,11 @@ static int64_t later(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-// Returns the deadline for a new leader, if the other nodes learned between `first_ns` and
-// `last_ns` that the old one had stopped. The first candidate claims leadership when it learns
-// that, but at least one maximum latency after the old leader's last claim (`beacon_ns`). The
-// second candidate waits one latency longer. If it learned earlier, both may claim at once, which
-// takes extra time.
+// Returns the deadline for a new turn holder, if the other nodes learned between `first_ns` and
+// `last_ns` that the old one had stopped. The first node of the schedule sends its beacon when it
+// learns that, but at least one gap after the old turn holder's last beacon (`beacon_ns`). The
+// second node waits one gap longer. If it learned earlier, their beacons may collide, which takes
+// extra time.
 static int64_t successor_deadline_ns(const struct referee *r, int64_t beacon_ns, int64_t first_ns,
                                      int64_t last_ns)
 {
@@ -141,8 +141,8 @@ static int64_t successor_deadline_ns(const struct referee *r, int64_t beacon_ns,
     return by_ns + tolerance_ns(r) + (quiet ? gap_ns / 5 : 0);
 }
 
-// Returns the deadline for a new leader, based on when the candidates were notified that the old
-// leader is gone. Returns NEVER if a candidate has not been notified yet or no candidate remains.
+// Returns the deadline for a new turn holder, based on when the candidates were notified that the
+// old one is gone. Returns NEVER if a candidate has not been notified yet or no candidate remains.
 static int64_t notified_deadline_ns(const struct referee *r, const struct partition *partition)
 {
     int64_t first_ns = NEVER, last_ns = 0;
@@ -158,9 +158,9 @@ static int64_t notified_deadline_ns(const struct referee *r, const struct partit
                : successor_deadline_ns(r, partition->handover.beacon_ns, first_ns, last_ns);
 }
 
-// Returns the deadline for a new leader after the old leader has resigned. A successor named by the
-// old leader must lead one maximum latency sooner than another node would, unless some node has
-// claimed leadership in the meantime.
+// Returns the deadline for a new turn holder after the old one has resigned. A named successor must
+// hold the turn one gap sooner than another node would, unless some node has sent a beacon in the
+// meantime.
 static int64_t resigned_deadline_ns(const struct referee *r, const struct partition *partition)
 {
     const struct handover *handover = &partition->handover;

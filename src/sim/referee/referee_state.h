@@ -33,7 +33,7 @@ struct node_state {
     bool untag_is_overdue;
     // Hashes of the leader rotation and of the leader's name that the node last reported, or 0.
     uint64_t ring, head;
-    int64_t cycle_ns, gap_ns; // the node's turn length and maximum latency; 0 until it reports them
+    int64_t cycle_ns, gap_ns; // the node's cycle and gap; 0 until it reports them
     struct params params;     // all of the node's current parameters
     // The partition's count of leadership turns when this node last led, or when the last fault was
     // injected. Used to detect a node that never gets a turn.

@@ -52,8 +52,8 @@ static bool counts(const struct referee *r, int node)
 
 // Returns whether `successor` must still wait for the lease of the previous leader `old` to expire.
 // It need not wait if `old` was reported as gone (rule L6), or if it could not know of the lease.
-// The latter applies if it joined after the last renewal and the lease is longer than the two
-// maximum latencies that every new node waits (rule L1).
+// The latter applies if it joined after the last renewal and the lease is longer than the two gaps
+// that every new node waits (rule L1).
 static bool is_owed_time(const struct referee *r, int old, int successor)
 {
     const struct node_state *node_state = &r->nodes[old];

@@ -134,10 +134,10 @@ void check_leaderless(struct referee *r, struct partition *partition)
     partition->check_ns = r->now_ns + leaderless_bound_ns(r, 2);
 }
 
-// --- The first leader after a mass start (invariant I18) -----------------------------------------
+// --- The first turn holder after a mass start (invariant I18) ------------------------------------
 
-// Returns the deadline for the first leader: ten maximum latencies after the start, plus one for
-// each doubling of the node count.
+// Returns the deadline for the first turn holder: ten gaps after the start, plus one for each
+// doubling of the node count.
 static int64_t first_leader_ns(const struct referee *r)
 {
     int gaps = 10;
@@ -156,10 +156,10 @@ void check_first_leader(struct referee *r)
     }
 }
 
-// --- Only one node claims each turn (invariant I3) -----------------------------------------------
+// --- Only one node sends a beacon in each slot (invariant I3) ------------------------------------
 
-// Checks how often two nodes claim the same leadership turn. That must never happen if the actual
-// latency is at most half the configured maximum, and otherwise in fewer than 3% of the turns.
+// Checks how often two nodes send a beacon in the same slot. That must never happen if the actual
+// latency is at most half the gap, and otherwise in fewer than 3% of the turns.
 static void check_steady(struct referee *r, const struct partition *partition)
 {
     const struct slots *steady = &partition->steady;

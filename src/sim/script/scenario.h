@@ -13,7 +13,7 @@ enum {
     SCENARIO_NODES = 64,
     SCENARIO_BYTES = 65536,
     SCENARIO_CYCLES = 1000,     // maximum duration of a scenario, in cycles
-    SCENARIO_DELAY_CYCLES = 10, // maximum message latency, in cycles
+    SCENARIO_DELAY_CYCLES = 10, // the longest delay that a scenario may set, in cycles
     SCENARIO_SKEW_PPM = 10000,
 };
 

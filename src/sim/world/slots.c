@@ -6,9 +6,9 @@ void slots_end(struct slots *slots)
     slots->is_over = true;
 }
 
-// Returns the shortest possible time between the starts of two leadership turns. A turn may start
-// two maximum latencies before the previous one is over, and sometimes earlier still if a node that
-// is alone in its group renews its own turn (rule D1).
+// Returns the shortest possible time between the starts of two turns. A turn may start two gaps
+// before the previous one is over, and sometimes earlier still if a node that is alone in its group
+// renews its own turn (rule D2).
 static int64_t min_ns(const struct params *params)
 {
     int64_t gap_ns = params->gap_ns, lone_ns = gap_ns + 3 * params_slack_ns(params);

@@ -38,7 +38,7 @@ int runners_count(const struct agent_group *group);
 
 // Starts or continues the hand-over with which a stopping agent keeps its service running until a
 // successor can start it. Returns whether the agent should wait and call again; that ends after 4.5
-// times the maximum message latency at most.
+// gaps at most.
 bool runners_await_successor(struct agent_group *group);
 
 // Call when this node has been disabled or enabled, or its health has changed. A follower gets no
