@@ -53,8 +53,8 @@ void mqtt_connection_start(struct actor_transport *transport)
     }
     mqtt_negotiation_begin(&transport->negotiation, clock_boottime_ns());
     struct mqtt_connect_params params = transport->negotiation.connect_params;
-    // A link that may wait gives a busy broker time. The broker would still accept an abandoned
-    // attempt, and then send its will to all nodes, which makes it busier.
+    // A link whose retries may be delayed waits longer for a busy broker. The broker would still
+    // accept an abandoned attempt, and then send its will to all nodes, which makes it busier.
     if (retry_pace_max_ms(&transport->pace, false) > 0 && !transport->negotiation.wants_no_will) {
         params.timeout_s = MIN(params.timeout_s * SLOW_TIMEOUT_FACTOR, SLOW_TIMEOUT_MAX_S);
     }
@@ -206,9 +206,10 @@ void mqtt_connection_report_send_only(struct actor_transport *transport, const s
     host_report_down(&transport->config, &transport->reported, reason);
 }
 
-// A node's arrival is several messages to all others. If hundreds sent theirs at once, the broker
-// could not answer new connections in time, and each abandoned one would send a will to all. So the
-// link stays down for a random part of a time that grows with the arrivals since it connected.
+// A node that arrives sends several messages to all others. If hundreds sent theirs at once, the
+// broker could not accept new connections in time, and each abandoned connection would send a will
+// to all. The link therefore stays down for a random part of a time that grows with the arrivals
+// since it connected.
 static uint64_t crowd_delay_ms(const struct actor_transport *transport)
 {
     uint64_t arrivals = (uint64_t)MAX(transport->arrivals - ARRIVALS_FREE, 0);
@@ -245,7 +246,7 @@ static void subscribe_all(struct actor_transport *transport)
     mqtt_guard_advance(&transport->guard);
     transport->early_packets = transport->arrivals = 0;
     transport->ms_per_arrival = jitter_within_ms(ARRIVAL_MS);
-    // Test whether this broker answers a dummy UNSUBSCRIBE, the cheapest substitute for a ping.
+    // Test whether this broker responds to a dummy UNSUBSCRIBE, the cheapest substitute for a ping.
     mqtt_publish_noop(transport, NOOP_UNSUBSCRIBE);
     // The broker may refuse the presence subscription; the link comes up regardless.
     mqtt_worker_subscribe(transport->worker, mqtt_presence_filter(transport->presence), false);
@@ -285,7 +286,7 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     transport->socket_port = item->port;
     transport->limits = item->limits;
     mqtt_negotiation_merge_limits(&transport->negotiation, &transport->limits);
-    // Ping the broker with a dummy SUBSCRIBE at first, because every usable broker answers that.
+    // Ping the broker with a dummy SUBSCRIBE at first, to which every usable broker responds.
     transport->noop_type = NOOP_SUBSCRIBE;
     transport->noop_sent_ns = 0;
     transport->answers_unsubscribe = false;
@@ -342,7 +343,8 @@ static uint64_t delay_after_refusal(struct actor_transport *transport, int code)
     if (code == 3 || code == MQTTREASONCODE_SERVER_UNAVAILABLE) {
         return delay_while_away(transport, true, false);
     }
-    // A holder keeps its role only if it is back before its lease ends (rule L9).
+    // A steady leader with `hold` keeps its role only if it reconnects before its lease ends
+    // (rule L9).
     if (mqtt_is_transient_refusal(code) &&
         uv_now(transport->config.loop) < transport->hold_end_ms) {
         return backoff_take_ms(&transport->retry);
@@ -369,7 +371,8 @@ void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt
     if (next != NULL && next[0] != '\0') {
         host_log(&transport->config, ACTOR_LOG_INFO, "%s", next);
     }
-    // A broker that names what it refuses is back, so the other options follow without delay.
+    // A broker that gives a reason for its refusal is running, so the other options are tried
+    // without delay.
     if (next != NULL && refusal != 0 && !took_long) {
         mqtt_connection_set_state(transport, WAITING, jitter_around_ms(RETRY_FIRST_MS));
     } else if (next != NULL && !took_long) {

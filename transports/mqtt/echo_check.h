@@ -34,8 +34,8 @@ void mqtt_echo_check_probe(struct actor_transport *transport, struct topic *topi
 void mqtt_echo_check_defer_probe(struct actor_transport *transport, struct topic *topic,
                                  uint64_t max_ms);
 
-// Tells the host that the packet sent at `sent_ns` was acknowledged. Does nothing unless the link
-// is up.
+// Reports to the host that the packet sent at `sent_ns` was acknowledged. Does nothing unless the
+// link is up.
 void mqtt_echo_check_report_ack(struct actor_transport *transport, int64_t sent_ns);
 
 // Handles one of this node's own packets coming back from the broker, which shows that both sending

@@ -139,8 +139,8 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
     }
 }
 
-// Handles the broker's response to a request sent at `sent_ns`. The host is told of the
-// acknowledgement only if every earlier packet has been echoed back (rule J3).
+// Handles the broker's response to a request sent at `sent_ns`. The acknowledgement is reported to
+// the host only if every earlier packet has been echoed back (rule J3).
 static void on_confirmed(struct actor_transport *transport, int64_t sent_ns)
 {
     if (transport->state == CLOSING) {
@@ -162,8 +162,8 @@ static void on_unsubscribed(struct actor_transport *transport, const struct mqtt
     }
 }
 
-// Handles a request that the broker did not answer in time. The worker thread has already stopped
-// counting the request as in flight.
+// Handles a request to which the broker did not respond in time. The worker thread has already
+// stopped counting the request as in flight.
 static void on_unanswered(struct actor_transport *transport, const struct mqtt_item *item)
 {
     if (mqtt_is_noop_topic(item->text)) {

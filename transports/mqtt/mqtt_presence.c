@@ -17,7 +17,7 @@ enum {
     ABOUT_MAX = 4096,         // maximum size of an announcement, in bytes
     NAME_MAX_BYTES = 64,      // limit for a node name
     QUERIED_MAX = 16,         // nodes per query; limited because every response goes to all nodes
-    CROWD = 32,               // retained announcements
+    CROWD = 32,               // retained announcements that suggest a mass start
     QUOTED_MAX = 2 * NAME_MAX_BYTES + 2,
     TOPIC_MAX = 512,
 };
@@ -47,7 +47,7 @@ struct mqtt_presence {
     size_t prefix_len;           // length of `topic` without the node name
     char topic[TOPIC_MAX];       // PREFIX/@/NODE
     char all[TOPIC_MAX];         // PREFIX/@/+
-    char query_topic[TOPIC_MAX]; // PREFIX/@/, for asking nodes to announce themselves
+    char query_topic[TOPIC_MAX]; // PREFIX/@/, for requesting the announcements of other nodes
 };
 
 // --- This node -----------------------------------------------------------------------------------
@@ -230,7 +230,7 @@ static const char *unquote(const char *at, const char *end, char name[NAME_MAX_B
     return NULL;
 }
 
-// Tells the host which nodes a query names. Its callback may close the transport.
+// Reports to the host each node that a query names. Its callback may close the transport.
 static void report_query(const struct mqtt_presence *p, const char *at, size_t len)
 {
     const char *end = at + len;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Tracks which nodes are online over MQTT (rule H1). Each node announces itself with a
-// retained message on PREFIX/@/NODE. Its MQTT will (last-will message) clears that message,
-// or with `hold` is TRANSPORT_CLOSED and leaves the message in place.
-// This file answers queries; the host decides whom to ask, and what silence means (rule H4).
+// Tracks which nodes are online over MQTT (rule H1). Each node publishes an announcement, its
+// retained presence record, on PREFIX/@/NODE. Its will clears that record. With `hold`, the will is
+// TRANSPORT_CLOSED instead, and leaves the record in place. This file responds to queries; the host
+// decides whom to ask, and what silence means (rule H4).
 #ifndef TRANSPORTS_MQTT_MQTT_PRESENCE_H
 #define TRANSPORTS_MQTT_MQTT_PRESENCE_H
 
@@ -24,7 +24,7 @@ void mqtt_presence_close(struct mqtt_presence *presence, void (*closed)(void *co
 // Lets the host take part in checking the announcements. `ops` is borrowed.
 void mqtt_presence_watch(struct mqtt_presence *presence, const struct transport_record_ops *ops);
 
-// Returns the topic on which this node announces itself.
+// Returns the topic of this node's announcement.
 const char *mqtt_presence_topic(const struct mqtt_presence *presence);
 
 // Returns the topic filter that matches the announcements of all nodes.
@@ -34,8 +34,8 @@ const char *mqtt_presence_filter(const struct mqtt_presence *presence);
 // negative errno.
 int mqtt_presence_announce(struct mqtt_presence *presence, const char *about);
 
-// Announces this node when the link comes up. If the broker has no retained messages (`has_retain`
-// is false), also asks all peers to announce themselves.
+// Publishes this node's announcement when the link comes up. If the broker has no retained messages
+// (`has_retain` is false), also requests the announcements of all peers.
 void mqtt_presence_up(struct mqtt_presence *presence, bool has_retain);
 void mqtt_presence_down(struct mqtt_presence *presence);
 // Clears this node's presence message on the broker, if the link is up.

@@ -21,7 +21,7 @@ enum {
     RETRY_FIRST_MS = 100,         // initial backoff, doubled after each failure
     RESTART_MS = 3000,            // duration of fast retries after the connection is lost
     RESTART_POLL_MS = 150,        // interval of those fast retries, which keep an outage short
-    HOLD_RETRIES_MS = 23000,      // a holder's lease may outlast a connection by this long
+    HOLD_RETRIES_MS = 23000,      // with `hold`, a lease may outlast a connection by this long
     RETRY_LIMITS_MS = 60000,      // retry delay after an error that needs higher broker limits
     STABLE_CONNECTION_MS = 10000, // minimum lifetime of a connection that resets the backoff
     FLAP_FIRST_MS = 1000,     // initial reconnect delay after two short-lived connections in a row
@@ -129,10 +129,10 @@ struct actor_transport {
     struct tls_watch tls_watch;
     struct plain_config plain;
     bool is_plain;    // see transports/plain.h
-    unsigned unacked; // QoS 1 publishes of a plain connection that await their answer
+    unsigned unacked; // QoS 1 publishes of a plain connection that await their acknowledgement
     unsigned awaited; // the oldest of them, which were queued by `awaited_ns`
     int64_t awaited_ns;
-    uint64_t answer_ms;      // the time for the next answer to one of those; 0: PLAIN_ANSWER_MS
+    uint64_t answer_ms;      // timeout of their next acknowledgement; 0: PLAIN_ANSWER_MS
     uint64_t answer_rest_ms; // the part of that time which follows the running timer
     int64_t behind_until_ns; // see actor_client_is_behind()
     struct ratelimit unsent, retained, refused, unanswered, too_large;

@@ -190,7 +190,7 @@ static const char *change_will(struct mqtt_negotiation *negotiation, int reason)
     case MQTT_WILL_NONE:
         break;
     }
-    // The broker refused the connect even without a last-will message, so restore the default will.
+    // The broker refused the connect even without a will, so restore the default will.
     connect_params->will = MQTT_WILL_EMPTY;
     return NULL;
 }

@@ -15,7 +15,7 @@ enum mqtt_version { MQTT_3_1_1 = 4, MQTT_5 = 5 }; // protocol level on the wire
 // connection is lost, which clears the node's presence message (rule H1).
 enum mqtt_will {
     MQTT_WILL_EMPTY,
-    MQTT_WILL_BYTE, // a last-will message with the payload MQTT_GONE instead of an empty one
+    MQTT_WILL_BYTE, // a will with the payload MQTT_GONE instead of an empty one
     MQTT_WILL_NONE  // no will: peers detect this node's failure only by timeout
 };
 
@@ -92,7 +92,7 @@ const char *mqtt_negotiation_refused(struct mqtt_negotiation *negotiation, int r
 void mqtt_negotiation_unreachable(struct mqtt_negotiation *negotiation);
 
 // Call after a successful connect. Returns true, once, if it must be repeated with the will that
-// was given up for lack of answers: an outage behind a load balancer looks the same.
+// was given up for lack of responses: an outage behind a load balancer looks the same.
 bool mqtt_negotiation_restore_will(struct mqtt_negotiation *negotiation);
 
 // Call after a successful connect that took `took_ns`. Writes a log message about the broker's

@@ -39,7 +39,7 @@ enum {
 // After this time without a response, a request no longer counts toward the limit on requests in
 // flight (WINDOW).
 #define RESPONSE_TIMEOUT_NS (10 * NS_PER_S)
-// Shorter timeout that applies once the broker has answered a later request.
+// Shorter timeout that applies once the broker has responded to a later request.
 #define OVERTAKEN_TIMEOUT_NS NS_PER_S
 // Extra time before the event loop is considered hung. If the whole process was suspended, the loop
 // needs a moment to catch up.
@@ -295,7 +295,7 @@ static bool is_overdue(const struct mqtt_worker *worker, const struct mqtt_item 
 }
 
 // Marks overdue requests as timed out, so that they no longer block new requests. Some brokers
-// never answer certain requests.
+// never respond to certain requests.
 static void expire_overdue(struct mqtt_worker *worker)
 {
     struct mqtt_item *item = TAILQ_FIRST(&worker->in_flight);

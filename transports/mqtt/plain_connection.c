@@ -37,7 +37,7 @@ static bool is_topic(const char *topic)
 }
 
 // The timeout runs in two parts. A process that was stopped through the first still has the second
-// to read the answer.
+// to read the acknowledgement.
 static void restart_timeout(struct actor_transport *transport)
 {
     uint64_t timeout_ms = transport->answer_ms != 0 ? transport->answer_ms : PLAIN_ANSWER_MS;
@@ -46,8 +46,8 @@ static void restart_timeout(struct actor_transport *transport)
                               transport->awaited > 0 ? timeout_ms - transport->answer_rest_ms : 0);
 }
 
-// Only an answer to one of the oldest messages restarts the timeout. A message that the broker has
-// dropped thus becomes overdue, however many later ones it acknowledges.
+// Only the acknowledgement of one of the oldest messages restarts the timeout. A message that the
+// broker has dropped thus becomes overdue, however many later ones it acknowledges.
 static void await_oldest(struct actor_transport *transport, unsigned remaining)
 {
     transport->awaited = remaining;
@@ -69,7 +69,7 @@ void mqtt_plain_check_backlog(struct actor_transport *transport)
         return;
     }
     transport->behind_until_ns = clock_boottime_ns() + BEHIND_MS * NS_PER_MS;
-    // The answer may be part of the backlog, so its delay is not the broker's fault.
+    // The acknowledgement may be part of the backlog, so its delay is not the broker's fault.
     if (transport->unacked > 0) {
         restart_timeout(transport);
     }
@@ -229,7 +229,7 @@ void mqtt_plain_handle(struct actor_transport *transport, const struct mqtt_item
     case MQTT_SUBSCRIBE:
     case MQTT_UNSUBSCRIBE:
     case MQTT_PUBLISH:
-        // An error of Paho is no answer; the loss of the connection follows it.
+        // An error of Paho is not the broker's response; the loss of the connection follows it.
         if (item->code >= 0 && !item->is_qos0) {
             on_answer(transport, item);
         }

@@ -13,16 +13,16 @@ enum {
     TOPICS_MAX = 2048, // further topics are not guarded
     HELD_BYTES_MAX = 2 * 1024 * 1024,
     STRIKES_MAX = 2,
-    TRIAL_MS = 5000,         // for the trial's connect, and for each answer
-    LINGER_MS = 300,         // time for the broker to close a connection after its last answer
-    SUSPECT_MS = 2000,       // a later loss of the connection is not the answer to a publish
+    TRIAL_MS = 5000,         // for the trial's connect, and for each response
+    LINGER_MS = 300,         // time for the broker to close a connection after its last response
+    SUSPECT_MS = 2000,       // a later loss of the connection is not blamed on a publish
     BURST_MS = 4000,         // after this time, an unanswered message no longer counts for new ones
     DENIED_MS = 3600 * 1000, // until a denied topic gets another trial
 };
 
 struct guarded {
     struct channel_entry link;
-    bool is_safe;     // the broker has answered a publish, and kept the connection
+    bool is_safe;     // the broker has responded to a publish, and kept the connection
     bool needs_trial; // its last strike came with the loss of the link, as when a broker stops
     int strikes;      // connections in a row that have ended after a publish
     unsigned held;    // messages in `held`
@@ -466,7 +466,7 @@ bool mqtt_guard_lost(struct mqtt_guard *guard, int code)
         note_eviction(guard);
         return true;
     }
-    // A loss just after a second connection casts doubt on the answer.
+    // A loss just after a second connection casts doubt on the result of the test.
     if (guard->second != SECOND_EVICTS && uv_now(guard->timer.loop) - guard->second_ms < TRIAL_MS) {
         guard->second = SECOND_UNKNOWN;
     }

@@ -7,7 +7,7 @@
 // just after such a message. A topic that ends two connections in a row counts as denied.
 //
 // Some brokers end a login's first connection when a second arrives. A trial without a message
-// tests that, and its answer also applies to the link's clients.
+// tests that, and its result also applies to the link's clients.
 #ifndef TRANSPORTS_MQTT_TOPIC_GUARD_H
 #define TRANSPORTS_MQTT_TOPIC_GUARD_H
 

@@ -43,7 +43,7 @@ static void report_down(struct witness *witness, const char *reason)
     witness->config.host_ops->down(witness->config.host, reason);
 }
 
-// A refused subscription is an answer too, so the witness needs no access rights.
+// A refused subscription is a response too, so the witness needs no access rights.
 static void handle(struct witness *witness, const struct mqtt_item *item)
 {
     const struct actor_transport_config *config = &witness->config;
@@ -143,7 +143,7 @@ static void report_no_memory(uv_timer_t *timer)
     report_down(timer->data, "out of memory");
 }
 
-// MQTT 3.1.1 has all that is needed, and spares the leader a negotiation.
+// MQTT 3.1.1 has all that is needed, and spares the steady leader a negotiation.
 int mqtt_witness_connect(struct actor_transport *transport, const char *group)
 {
     struct witness *witness = witness_of(transport);
@@ -171,7 +171,7 @@ void mqtt_witness_disconnect(struct actor_transport *transport, const char *grou
     mqtt_worker_disconnect(witness_of(transport)->worker);
 }
 
-// Every usable broker answers a SUBSCRIBE, and repeating one costs it nothing.
+// Every usable broker responds to a SUBSCRIBE, and repeating one costs it nothing.
 void mqtt_witness_request(struct actor_transport *transport)
 {
     struct witness *witness = witness_of(transport);
