@@ -34,14 +34,13 @@ void dispatch_new_params(struct engine *e, struct effects *fx)
     beacon_recv_truncate_ring(e);
     own_turn_shorten(e);
     steady_params_changed(e);
-    // Stop working on this node's shard, because other nodes may still use the old timing
-    // parameters.
+    // Give up the index, because other nodes may still time theirs by the old cycle and gap.
     index_invalidate(e, fx);
 }
 
-// Handles a message in which the leader names its successor (rule H2). If that is this node, it may
-// have announced itself as leader already, because the transport's report that the old leader is
-// gone can arrive before this message.
+// Handles a `vers` in which the turn holder names its successor (rule H2). If that is this node, it
+// may have sent its beacon already, because the notification that the turn holder is gone can
+// arrive before this message.
 static void handle_successor(struct engine *e, const struct message *m)
 {
     if (handover_received(e, m) && nodes_find(&e->nodes, m->node) == ring_at(&e->turn.ring, 1)) {
@@ -58,8 +57,8 @@ static void handle_vers(struct engine *e, const struct message *m, struct effect
         dispatch_new_params(e, fx);
     }
     if (is_python_params(m)) {
-        // This must follow params_sync_received(), because it uses the timing parameters that were
-        // just adopted.
+        // This must follow params_sync_received(), because it uses the cycle and gap that were just
+        // adopted.
         join_python_received(e);
         return;
     }

@@ -9,8 +9,8 @@
 // Handles a message from another node. The transport must be connected.
 void dispatch_message(struct engine *e, const struct message *m, struct effects *fx);
 
-// Applies changed group parameters: trims the list of recent leaders, shortens this node's
-// leadership and lease if necessary, and gives up its shard index (rule V1).
+// Applies changed group parameters: truncates the ring, shortens this node's turn and lease if
+// necessary, and gives up its index (rule V1).
 void dispatch_new_params(struct engine *e, struct effects *fx);
 
 #endif

@@ -119,7 +119,7 @@ static bool is_observer(const struct node *node)
     if (has_no_work(node)) {
         return true;
     }
-    // Only a Python node has no `vers`, no presence record and no place in the member list.
+    // Only a Python node has no `vers`, no presence record and no rank in the member list.
     if (!node->is_actord && !node->present && node->rank == 0) {
         return true;
     }

@@ -56,8 +56,8 @@ void params_sync_turn_received(struct engine *e, const struct message *m)
     }
 }
 
-// Returns how many nodes use the sender's parameters. Python peers do not report that, so each is
-// counted as the only user of its parameters.
+// Returns how widely the sender's parameters are used. A Python node does not report that, so it
+// counts as their only user.
 static enum params_usage sender_usage(const struct message *m)
 {
     return is_python_params(m) ? USE_LONE : m->use;
@@ -87,8 +87,8 @@ static void note_shared(struct engine *e, const struct message *m, bool shares)
     e->params_sync.is_running |= shares && sender_usage(m) != USE_NONE;
 }
 
-// Schedules the response to a peer with outdated parameters (rule V1). The leader responds at once;
-// other nodes wait staggered delays and cancel if someone else responds first.
+// Schedules the response to a node with outdated parameters (rule V1). A pending or holding node
+// responds at once; the others wait for the stagger delay, and cancel if another node is first.
 static void schedule_response(struct engine *e)
 {
     int position = ring_find(&e->turn.ring, SELF);
@@ -104,7 +104,7 @@ static void handle_same(struct engine *e, const struct message *m)
 {
     note_shared(e, m, true);
     if (sender_usage(m) <= current_params_usage(e)) {
-        // The sender has just broadcast the same parameters, so this node need not send them.
+        // The group has just received the same parameters, so this node need not send them.
         vers_cancel_params(e);
     }
 }
@@ -127,9 +127,9 @@ static void refuse(struct engine *e, const struct message *m, struct effects *fx
     emit_drop(fx, DROP_LOCKED);
 }
 
-// Adopts the sender's parameters. If their version number equals that of the old ones, this node
-// also rebroadcasts them. The sender thereby learns that it is not their only user, and peers of
-// older releases respond if they disagree.
+// Adopts the sender's parameters. If their version equals that of the old ones, this node also
+// sends them again. The sender thereby learns that it is not their only user, and nodes of older
+// releases respond if they disagree.
 static void handle_newer(struct engine *e, const struct message *m, struct effects *fx)
 {
     bool same_version = e->params.version == m->params.version;

@@ -11,19 +11,18 @@ void params_sync_report(struct engine *e, struct name by, struct effects *fx);
 // Adopts the application's parameters. The caller must then call dispatch_new_params().
 void params_sync_set(struct engine *e, const struct params *params, struct effects *fx);
 
-// Broadcasts this node's parameters again if it has joined and found a leader, but no peer has sent
-// its parameters. The first broadcast may have been lost.
+// Call when this newcomer has adopted a ring. Sends its parameters again if no node has responded
+// to them for a gap, because the first `vers` may have been lost.
 void params_sync_joined(struct engine *e);
 
-// Records that a leader has used the current parameters. Call when this node announces itself as
-// leader.
+// Records that a beacon has been sent with the current parameters. Call when this node sends one.
 void params_sync_beacon_sent(struct engine *e);
 
-// Records that a leader has used the current parameters, if the leader named in the message is
-// known to have the same ones.
+// Call for a received beacon or `hist`. Records that a beacon has been sent with the current
+// parameters, if the first node of the history is known to have them.
 void params_sync_turn_received(struct engine *e, const struct message *m);
 
-// Handles a `vers` status message. Returns true if its parameters were adopted.
+// Handles the parameters in a `vers`. Returns true if they were adopted.
 bool params_sync_received(struct engine *e, const struct message *m, struct effects *fx);
 
 #endif

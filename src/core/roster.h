@@ -10,14 +10,14 @@ void roster_view_received(struct engine *e, const struct message *m, struct effe
 
 void roster_init_received(struct engine *e, const struct message *m);
 
-// Call when a member confirms that it stopped working on its old shard. The shards may then be
-// reassigned sooner (rule S4).
+// Call when a member confirms that it has stopped its old work. The member list may then settle
+// sooner (rule S4).
 void roster_drained(struct engine *e);
 
 // Publishes the member list if that is due.
 void roster_due(struct engine *e, struct effects *fx);
 
-// Sends the current member list in reply to an outdated one, if that reply is due.
+// Sends the response to a member list that was outdated or wrong, if that is due.
 void roster_response_due(struct engine *e, struct effects *fx);
 
 #endif

@@ -31,7 +31,7 @@ bool suspend_may_send(const struct engine *e)
 }
 
 // Handles a timer that fired so late that the process must have been suspended (rule J4). Sending
-// pauses for one maximum latency, because other nodes may have led meanwhile and their messages may
+// pauses for one gap, because other nodes may have taken turns meanwhile, and their beacons may
 // still be queued.
 static void handle_late_timer(struct engine *e, struct effects *fx)
 {
@@ -48,7 +48,7 @@ static void handle_late_timer(struct engine *e, struct effects *fx)
 }
 
 // Detects a late timer (rule J4). Even after a small delay, unread messages may be queued, so this
-// node neither sends nor starts to lead for a tenth of the maximum latency.
+// node neither sends nor takes a role for a tenth of a gap.
 void suspend_detect(struct engine *e, struct effects *fx)
 {
     int64_t late_ns = e->suspend.armed_ns != NEVER ? e->now_ns - e->suspend.armed_ns : 0;
