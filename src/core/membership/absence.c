@@ -55,10 +55,9 @@ void absence_ends(struct engine *e, node_id id)
     nodes_get(&e->nodes, id)->is_away = false;
 }
 
-// Records a member's planned downtime as reported in a member list, unless this node already knows
-// the member's state. Downtime that has just ended by the local clock is not restarted: other
-// nodes' timers may run slightly longer, and the nodes would keep extending it for each other
-// forever.
+// Records a member's planned absence from a member list, unless this node already knows the
+// member's state. An absence that has just ended by the local clock is not restarted: other nodes'
+// timers may run slightly longer, and the nodes would keep extending it for each other forever.
 static void adopt_entry(struct engine *e, node_id id, uint32_t away_s, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -109,16 +108,16 @@ node_id absence_next_expired(struct engine *e)
     if (e->now_ns < absence_due_ns(e)) {
         return NODE_ABSENT;
     }
-    node_id over = NODE_ABSENT;
+    node_id expired = NODE_ABSENT;
     e->absence.next_ns = NEVER;
     for (uint32_t position = 0; position < e->nodes.count; position++) {
         node_id id = e->nodes.order[position];
         const struct node *node = nodes_get(&e->nodes, id);
-        if (node->is_away && node->back_by_ns <= e->now_ns && over == NODE_ABSENT) {
-            over = id;
+        if (node->is_away && node->back_by_ns <= e->now_ns && expired == NODE_ABSENT) {
+            expired = id;
         } else if (node->is_away && node->back_by_ns < e->absence.next_ns) {
             e->absence.next_ns = node->back_by_ns;
         }
     }
-    return over;
+    return expired;
 }

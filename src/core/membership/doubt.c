@@ -8,16 +8,16 @@
 #include "node_cache.h"
 
 enum {
-    QUESTIONS = 2,     // one question or its answer may be lost
-    LIST_GAPS = 3,     // within which an `init` brings a member list, or a list an introduction
-    SPARE_PERIODS = 2, // in a member's longest silence, for collisions and newcomers
+    QUESTIONS = 2,     // one question or its response may be lost
+    LIST_GAPS = 3,     // gaps for an `init` to bring a member list, or a list to bring a `vers`
+    SPARE_PERIODS = 2, // added to a member's longest silence, for collisions and newcomers
     // A member that takes no turns is asked at most once in so many keepalives, so that the
     // questions cost far less than its pings.
     PASSIVE_KEEPALIVES = 30,
     LISTED_MAX = 256, // members with ordinary names that fit into a list
 };
 
-#define ANSWER_MIN_NS NS_PER_S // a transport delays its answer by up to half of this
+#define ANSWER_MIN_NS NS_PER_S // a transport delays its response by up to half of this
 
 static struct node *node_at(const struct engine *e, uint32_t position)
 {
@@ -29,7 +29,7 @@ static int64_t alive_ns(const struct node *node)
     return later(node->last_message_ns, node->reported_ns);
 }
 
-// Whether only a presence record makes this node believe in a member that is silent.
+// Whether the node is a member with a presence record, which keeps it a member while it is silent.
 static bool rests_on_record(const struct node *node)
 {
     return node->member && node->present && !node->gone;
@@ -53,7 +53,7 @@ static bool may_be_asked(const struct engine *e, const struct node *node)
     return node->present || node->member || node->rank > 0;
 }
 
-// Any message or answer ends a doubt.
+// Returns the node's doubt, which ends with any message or response from it.
 static enum doubt doubt_of(const struct engine *e, const struct node *node)
 {
     return alive_ns(node) == node->doubted_alive_ns && may_be_asked(e, node) ? node->doubt
@@ -102,7 +102,7 @@ int64_t doubt_keepalive_ns(const struct engine *e, const struct node *node)
     return later(e->config.lease_ns, node->keepalive_s * NS_PER_S);
 }
 
-// Returns how long each question waits for its answer.
+// Returns how long each question waits for its response.
 static int64_t answer_ns(const struct engine *e, const struct node *node)
 {
     // If the broker and the member list agree that the member is gone, a round trip is enough.
@@ -183,7 +183,7 @@ static void compare_with_list(struct engine *e)
         if (!node->present && doubt == DOUBT_NONE && !node->member && may_be_asked(e, node)) {
             raise_doubt(e, node, DOUBT_RAISED, 0);
         }
-        // The list that omitted the member has only crossed its return.
+        // The list that omitted the member was only sent before its return was known.
         if (doubt == DOUBT_OMITTED && node->questions == 0) {
             node->doubt = DOUBT_NONE;
         }
@@ -224,10 +224,11 @@ static void note_missed_turn(struct engine *e, node_id id)
     }
 }
 
-// A late turn raises doubt about each node that was ahead of its holder in the schedule (rule D1).
+// A late turn raises doubt about each node that was ahead of the new head in the schedule
+// (rule D1).
 void doubt_turn_begins(struct engine *e)
 {
-    const struct ring *before = &e->turn.previous_ring;
+    const struct ring *previous_ring = &e->turn.previous_ring;
     if (!e->config.lingers || e->now_ns < e->schedule.expected_by_ns) {
         return;
     }
@@ -239,8 +240,9 @@ void doubt_turn_begins(struct engine *e)
     if (e->schedule.expected != NODE_ABSENT) {
         note_missed_turn(e, e->schedule.expected);
     }
-    for (uint32_t i = before->count; i-- > 1 && before->ids[i] != e->turn.ring.ids[0];) {
-        note_missed_turn(e, before->ids[i]);
+    for (uint32_t i = previous_ring->count;
+         i-- > 1 && previous_ring->ids[i] != e->turn.ring.ids[0];) {
+        note_missed_turn(e, previous_ring->ids[i]);
     }
 }
 
@@ -281,10 +283,10 @@ static void doubt_all_silent(struct engine *e, int64_t since_ns)
     }
 }
 
-// --- Questions and answers -----------------------------------------------------------------------
+// --- Questions and responses ---------------------------------------------------------------------
 
-// Counts a question that the broker has delivered. All nodes read the answer, so it does not matter
-// who has asked.
+// Counts a question that the broker has delivered. All nodes receive the response, so it does not
+// matter which node has asked.
 static void on_question(struct engine *e, struct name name)
 {
     node_id id = nodes_find(&e->nodes, name);
@@ -313,7 +315,7 @@ bool doubt_accept_record(struct engine *e, const struct peer *peer)
     }
     struct node *node = nodes_get(&e->nodes, node_cache_intern(e, peer->name));
     node->lacks_record = false;
-    // A record that follows a question is the answer.
+    // A record that follows a question is the response.
     if (is_open(e, node) && node->questions > 0) {
         believe(e, node);
         return true;
@@ -339,7 +341,7 @@ static bool needs_question(const struct node *node)
     return node->questions < QUESTIONS && node->undelivered < QUESTIONS;
 }
 
-// Whether this node has read all that the broker had for it at that time.
+// Whether this node has read every message that the broker had for it at `at_ns`.
 static bool has_read_until(const struct engine *e, int64_t at_ns)
 {
     return e->config.lease_ns == 0 || e->own_turn.acked_ns >= at_ns;
@@ -375,7 +377,7 @@ static void close_unanswered(struct engine *e, node_id id, struct effects *fx)
     if (node->questions < QUESTIONS && rests_on_record(node)) {
         failure_detector_drop_record(e, id);
     }
-    // A node without a record may be unable to answer, so only its missed turns remove it.
+    // A node without a record may be unable to respond, so only its missed turns remove it.
     if (!rests_on_record(node)) {
         if (node->missed >= MISSES_MAX || (node->is_passive && owes_turns(node))) {
             failure_detector_silent(e, id, fx);
@@ -434,14 +436,14 @@ static void check(struct engine *e, struct effects *fx)
         } else if (needs_question(node)) {
             has_question = true;
         } else if (!has_read_until(e, node->doubt_due_ns)) {
-            needs_ack = true; // the answer may be stuck in this node's own connection
+            needs_ack = true; // the response may be stuck in this node's own connection
         } else {
             close_unanswered(e, e->nodes.order[i], fx);
             doubts->check_ns = e->now_ns; // a step has room for few events
             return;
         }
     }
-    // Questions follow the pace of the broker, because each answer goes to all nodes.
+    // Questions follow the pace of the broker, because each response goes to all nodes.
     if (has_question && !has_read_until(e, doubts->sent_ns)) {
         needs_ack = true;
     } else if (has_question && doubts->ask_ns == NEVER) {

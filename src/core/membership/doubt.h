@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Checks a broker's presence records by asking the members (rule H4). A broker may keep the record
-// of a dead member and lose that of a living one, so only an answer or its absence decides.
+// of a dead member and lose that of a living one, so only a response or its absence decides.
 #ifndef CORE_MEMBERSHIP_DOUBT_H
 #define CORE_MEMBERSHIP_DOUBT_H
 
@@ -11,13 +11,13 @@
 // Handles a presence record. Returns whether the failure detector may believe it.
 bool doubt_accept_record(struct engine *e, const struct peer *peer);
 
-// Whether the node is a member whose record the questions of this rule can check.
+// Whether the node is a member with a presence record that questions can check.
 bool doubt_has_record(const struct engine *e, const struct node *node);
 
-// Whether the member has such a record, and has yet to respond to a doubt about it.
+// Whether the member has a presence record that is in doubt, and has yet to respond.
 bool doubt_is_open(const struct engine *e, const struct node *node);
 
-// Asks such a member, unless it is being asked already.
+// Asks a member with a presence record whether it is alive, unless it is being asked already.
 void doubt_raise(struct engine *e, node_id id);
 
 // Returns the keepalive that the questions for the node must outlast: its own or this node's.

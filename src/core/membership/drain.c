@@ -17,8 +17,8 @@ void drain_cancel(struct engine *e)
 
 // --- Confirmations awaited from members ----------------------------------------------------------
 
-// Records that the member list is stable, so that shards are assigned by this list from now on.
-// Clears all records of which nodes may still be working on shards from earlier lists.
+// Records that the current member list has settled, and gives the indexes from now on. Clears all
+// records of which nodes may still be working under earlier lists.
 void drain_settled(struct engine *e)
 {
     if (e->drain.was_settled) {
@@ -32,9 +32,9 @@ void drain_settled(struct engine *e)
     }
 }
 
-// If the current member list has assigned shards, records that its members may still be working on
-// them. Called before the list is replaced, and when an outdated list arrives, which shows that a
-// network partition has healed.
+// If the current member list has settled, records that its members may still be working under its
+// indexes. Called before the list is replaced, and when an outdated list arrives, which shows that
+// two partitions have met.
 void drain_new_view(struct engine *e)
 {
     for (uint32_t i = 0; i < e->ranks.count && e->drain.was_settled; i++) {
@@ -54,16 +54,16 @@ bool drain_has_stale_work(const struct engine *e)
            e->now_ns < e->index.gave_up_ns + e->config.drain_ns;
 }
 
-// Whether the node had a shard under an earlier member list and has not confirmed that it stopped
-// working on it.
+// Whether the node had an index under an earlier member list, and has not confirmed that it has
+// stopped that work.
 static bool has_share(const struct node *node)
 {
     return node->drained_view < node->owned_view;
 }
 
-// Whether the group must wait for the node to confirm that it stopped working on its old shard. A
-// reachable member must always confirm, because it may have a shard from a member list that this
-// node never saw. Any other node must confirm only if it is known to have had one.
+// Whether the group must wait for the node to confirm that it has stopped its old work. A listed
+// member that is present must always confirm, because it may have an index from a member list that
+// this node never saw. Any other node must confirm only if it is known to have had one.
 static bool is_waited_for(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
@@ -129,8 +129,7 @@ bool drain_received(struct engine *e, const struct message *m)
     return id != NODE_UNKNOWN && id != SELF && note_drained(e, id, m->view);
 }
 
-// Treats a leave message as confirmation that the sender has stopped working on its shard, because
-// a node stops its work before it leaves (rule J2).
+// `left` counts as a confirmation, because a node stops its work before it leaves (rule J2).
 bool drain_left(struct engine *e, node_id id)
 {
     return note_drained(e, id, e->view.number);
@@ -153,8 +152,7 @@ void drain_mark_undrained(struct engine *e)
     e->drain.due_ns = NEVER;
 }
 
-// Records that the application has stopped working on its old shard. Ignored while a shard is
-// assigned to this node.
+// Records that the application has stopped its old work. Ignored while this node has an index.
 bool drain_done(struct engine *e)
 {
     if (e->index.end_ns != NEVER || !e->drain.undrained) {
@@ -165,9 +163,8 @@ bool drain_done(struct engine *e)
     return true;
 }
 
-// Records, from a member list, which members may still be working on their old shards. If the list
-// wrongly includes this node among them, this node corrects that after a random delay, so that the
-// members do not all respond at once.
+// Records which members a received list still awaits. If it wrongly awaits this node, this node
+// confirms after a random delay, so that the members do not all respond at once.
 void drain_adopt(struct engine *e, const struct members *members)
 {
     uint16_t rank = nodes_get(&e->nodes, SELF)->rank;

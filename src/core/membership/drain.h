@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Safe reassignment of work (rule S4). Each member works on one shard. When the member list
-// changes, the members get time to confirm with a `drained` message that they have stopped working
-// on their old shards. A confirmation carries a list number, and covers all lists up to that
+// Safe reassignment of work (rule S4). Each member does the work that belongs to its index. When
+// the member list changes, the members get time to confirm with a `drained` message that they have
+// stopped their old work. A confirmation carries a list number, and covers all lists up to that
 // number.
 #ifndef CORE_MEMBERSHIP_DRAIN_H
 #define CORE_MEMBERSHIP_DRAIN_H
@@ -11,52 +11,52 @@
 void drain_init(struct engine *e);
 
 // --- Confirmations awaited from members ---
-// Records that the current member list now assigns the shards. Call when any node reports that list
-// as stable.
+// Records that the current member list now gives the indexes. Call when that list is sent or
+// received as settled.
 void drain_settled(struct engine *e);
 
-// Records that the members may still be working on their shards. Call before the current member
+// Records that the members may still be working under their indexes. Call before the current member
 // list is replaced, or when an outdated list is received.
 void drain_new_view(struct engine *e);
 
-// Remembers if the node may still be working on an old shard. Call before the node is evicted from
+// Remembers whether the node may still be doing its old work. Call before the node is evicted from
 // the node table.
 void drain_forget(struct engine *e, node_id id);
 
-// Handles a `drained` message, which confirms that its sender has stopped working on its old shard.
-// Returns true if the confirmation is new.
+// Handles a `drained` message, which confirms that its sender has stopped its old work. Returns
+// true if the confirmation is new.
 bool drain_received(struct engine *e, const struct message *m);
 
-// Treats a leave message as confirmation that the sender has stopped working on its shard
-// (rule J2). Returns true if the confirmation is new.
+// Treats `left` as confirmation that the node has stopped its work (rule J2). Returns true if the
+// confirmation is new.
 bool drain_left(struct engine *e, node_id id);
 
-// Call when a node that was gone returns. It may work on its shard again, so its confirmation that
-// it has stopped no longer counts.
+// Call when a node that was gone returns. It may work under its index again, so its confirmation of
+// the current list no longer counts.
 void drain_returned(struct engine *e, node_id id);
 
-// Whether any node has yet to confirm that it stopped working on its old shard.
+// Whether any node has yet to confirm that it has stopped its old work.
 bool drain_is_awaited(const struct engine *e);
 
-// Sets a flag in `waits` for each node that may still be working on its old shard. Element 0 covers
-// all nodes outside the member list; one element per member follows. Returns `waits`, or NULL if no
+// Sets a flag in `waits` for each node that may still be doing its old work. Element 0 covers all
+// nodes outside the member list; one element per member follows. Returns `waits`, or NULL if no
 // flag is set.
 const uint32_t *drain_waits(const struct engine *e, uint32_t waits[MEMBERS_MAX + 1]);
 
 // --- This node's confirmation ---
-// Whether the application is still working on a shard from an earlier member list, and its timeout
-// for stopping has not expired.
+// Whether the application is still working under the index of an earlier member list, and its
+// timeout for stopping has not expired.
 bool drain_has_stale_work(const struct engine *e);
 
-// Call when this node is assigned a shard. It must later confirm that it has stopped working on it.
+// Call when this node takes an index. It must later confirm that it has stopped that work.
 void drain_mark_undrained(struct engine *e);
 
-// Call when the application has stopped working on its old shard. Returns true if this node was
-// waiting for that.
+// Call when the application has stopped its old work. Returns true if this node was waiting for
+// that.
 bool drain_done(struct engine *e);
 
-// Reads from a received member list which members may still be working on their old shards. If this
-// node is listed but has stopped, schedules a message that says so.
+// Reads from a received member list which members may still be doing their old work. If the list
+// awaits this node although it has stopped, schedules a `drained` message.
 void drain_adopt(struct engine *e, const struct members *members);
 
 // Cancels the scheduled `drained` message.

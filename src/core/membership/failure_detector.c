@@ -73,7 +73,8 @@ static bool is_outdated(const struct node *node, uint64_t incarnation)
     return incarnation != 0 && node->incarnation != 0 && node->incarnation != incarnation;
 }
 
-// A process that starts has shown nothing yet, and does not refute its predecessor's leave.
+// A new process has yet to show that it can respond. Its start confirms a tentative leave of the
+// previous process (rule H6).
 static void note_start(struct engine *e, node_id id, struct effects *fx)
 {
     if (CORE_HAS_LEASE) {
@@ -172,17 +173,16 @@ void failure_detector_receives_again(struct engine *e, node_id id, struct effect
     ranks_update_and_invalidate(e, id, fx);
 }
 
-// If a node returns after being gone for more than twice the maximum latency, the leader sends it
-// the list of recent leaders, because the node may have been in another network partition
-// (rule H3).
+// If a node returns after being gone for more than two gaps, a pending or holding node sends a
+// `hist`, because the returned node may have been in another partition (rule H3).
 static void send_ring_to_returned(struct engine *e, const struct node *node, struct effects *fx)
 {
     // A node that returns to a broker sends `init`, which brings the ring anyway (rule S9).
     if (CORE_HAS_PRESENCE && e->config.is_minimal && e->config.lingers) {
         return;
     }
-    bool was_away = node->gone && e->now_ns - node->gone_ns > 2 * e->params.gap_ns;
-    if (was_away && e->own_turn.state != OWN_TURN_IDLE) {
+    bool was_gone_long = node->gone && e->now_ns - node->gone_ns > 2 * e->params.gap_ns;
+    if (was_gone_long && e->own_turn.state != OWN_TURN_IDLE) {
         hist_send_now(e, fx);
     }
 }
@@ -230,12 +230,12 @@ static bool note_return(const struct engine *e, struct node *node, const struct 
     return m->type == MESSAGE_INIT && node->last_message_ns > node->gone_ns;
 }
 
-// Whether the message is only a heartbeat. Its sender may be of release 0.7.0 and unable to lead
-// without having said so, and must then not be expected to take a turn (rule H6).
+// Whether the message is only a heartbeat. Its sender may be a node of release 0.7.0 that is not
+// ready and has not announced that, and must then not be expected to take a turn (rule H6).
 static bool is_bare_response(const struct message *m)
 {
 #if CORE_HAS_LEASE
-    // A voter that cannot lead says so with its first vote (rule U2).
+    // A voter that is not ready announces that with its first vote (rule U2).
     if (message_is_vote(m)) {
         return false;
     }
@@ -247,8 +247,8 @@ static bool is_bare_response(const struct message *m)
 }
 
 // Marks the sender of a message as alive (rule H1). The exception is a message that arrives within
-// the maximum latency after its sender was reported as gone, since it may have been sent before. A
-// return, or a message from a new process, always counts.
+// a gap after its sender was reported as gone, since it may have been sent before. A return, or a
+// message from a new process, always counts.
 static void note_alive(struct engine *e, node_id id, const struct message *m, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -291,7 +291,7 @@ static void note_alive(struct engine *e, node_id id, const struct message *m, st
     mark_alive(e, id, fx);
 }
 
-// Records whether a node can lead, according to the message.
+// Records whether a node is ready, according to the message.
 static void note_readiness(struct engine *e, node_id id, const struct message *m)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -304,14 +304,14 @@ static void note_readiness(struct engine *e, node_id id, const struct message *m
         }
         node->ready = READY_NO;
     } else if (node->ready == READY_NO && (m->type == MESSAGE_VERS || !node->is_actord)) {
-        // The node has restarted or can lead again. An actord node's join message does not count
-        // here, because it may arrive after the status message that was sent with it.
+        // The node has restarted or is ready again. An actord node's `init` does not count here,
+        // because it may arrive after the `vers` that was sent with it.
         node->ready = READY_UNKNOWN;
     }
 }
 
-// Marks the sender of a leave message as gone, unless the message is a delayed one from an earlier
-// process with the same name.
+// Marks the sender of `left` as gone, unless the message is a delayed one from an earlier process
+// with the same name.
 bool failure_detector_left(struct engine *e, const struct message *m, struct effects *fx)
 {
     node_id id = nodes_find(&e->nodes, m->node);
@@ -329,9 +329,8 @@ void failure_detector_expired(struct engine *e, node_id id, struct effects *fx)
     note_gone(e, id, MEMBER_EXPIRED, fx);
 }
 
-// Marks a node as gone because it has been silent for too long. `gone_ns` is backdated, because
-// messages that arrive just after that time are dismissed as delayed, and this node's next message
-// should count as a sign that it is alive (rule H1).
+// Marks a node as gone because it has been silent for too long. `gone_ns` is backdated by a gap,
+// because note_alive() would otherwise dismiss the node's next message as delayed (rule H1).
 static void mark_expired(struct engine *e, node_id id, struct effects *fx)
 {
     mark_gone(e, id, MEMBER_EXPIRED, fx);
@@ -339,7 +338,7 @@ static void mark_expired(struct engine *e, node_id id, struct effects *fx)
 }
 
 // The node keeps its turns. It may only be frozen, with applications that still rely on its current
-// turn. Also, members that have not seen the timeout would otherwise disagree on who leads next.
+// turn. Also, members that have not seen the timeout would otherwise disagree on the schedule.
 void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -388,7 +387,7 @@ void failure_detector_view_received(struct engine *e, const struct message *view
     }
 }
 
-// Whether a transport reports the node, or may yet deliver its answer to a question (rule H4).
+// Whether a transport reports the node, or may yet deliver its response to a question (rule H4).
 static bool is_reported(const struct node *node)
 {
 #if CORE_HAS_LEASE
@@ -400,9 +399,9 @@ static bool is_reported(const struct node *node)
     return node->present;
 }
 
-// Marks long-silent members as gone while this node is the only leader. A dead member is normally
-// detected when it misses its turn as leader (rule E1), but a sole leader renews its own turn
-// before anyone can miss one. A live member that can lead would have sent a message by now
+// Marks long-silent members as gone while this node holds the turn and is alone. A dead member is
+// normally detected when it misses its turns (rule E1), but a node that is alone renews its own
+// turn before anyone can miss one. A live member that is ready would have sent a message by now
 // (rule D2).
 static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 {
@@ -446,12 +445,13 @@ void failure_detector_evict_stale(struct engine *e, struct effects *fx)
         return;
     }
     if (id == e->schedule.expected && id != SELF) {
-        // Stop expecting this long-silent node to be the next leader. A sole leader would otherwise
-        // expect it forever, because it renews its own turn before the node can miss one.
+        // Stop expecting this long-silent outsider to enter the ring. A head that is alone would
+        // otherwise expect it forever, because it renews its own turn before the outsider can miss
+        // one.
         schedule_expect_nobody(e);
     }
     if (id != SELF && !nodes_get(&e->nodes, id)->is_away) {
-        // Report that the silent node has left, unless it has announced planned downtime.
+        // Report that the silent node has left, unless it is in a planned absence.
         failure_detector_silent(e, id, fx);
     }
     node_cache_evict_stale(e, id);
@@ -470,8 +470,8 @@ void failure_detector_note_sender(struct engine *e, const struct message *m, str
         return;
     }
     if (gives_up && m->type == MESSAGE_VERS && m->unready) {
-        // The leader reports that it can no longer lead, so its turn has ended and another node may
-        // take over (rule J2).
+        // The head is no longer ready, so its turn has ended and another node may take over
+        // (rules J2, H2).
         handover_start(e, true);
     }
     note_alive(e, id, m, fx);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The failure detector: tracks other nodes through presence notifications (rule H1), leave messages
-// and ordinary traffic.
+// The failure detector: tracks other nodes through presence notifications (rule H1), `left` and
+// ordinary traffic.
 #ifndef CORE_MEMBERSHIP_FAILURE_DETECTOR_H
 #define CORE_MEMBERSHIP_FAILURE_DETECTOR_H
 
@@ -10,16 +10,16 @@ void failure_detector_init(struct engine *e);
 void failure_detector_gone(struct engine *e, const struct peer *peer, struct effects *fx);
 void failure_detector_present(struct engine *e, const struct peer *peer, struct effects *fx);
 
-// Call when a node is found to send messages but not to receive any (rule F6).
+// Call when a node proves to be one-way: it sends but does not receive (rule F6).
 void failure_detector_one_way(struct engine *e, node_id id, struct effects *fx);
-// Call when a node that was unable to receive has recovered (rule F6).
+// Call when a node is no longer one-way (rule F6).
 void failure_detector_receives_again(struct engine *e, node_id id, struct effects *fx);
 
 // Reverses a false report that the node is gone.
 void failure_detector_refuted(struct engine *e, node_id id, struct effects *fx);
 
-// Handles a leave message, which also confirms that the sender has stopped working on its shard
-// (rule S4). Returns true if that confirmation is new.
+// Handles `left`, which also confirms that the sender has stopped its work (rule S4). Returns true
+// if that confirmation is new.
 bool failure_detector_left(struct engine *e, const struct message *m, struct effects *fx);
 
 // Call when a node has missed its expected turns (rule E1). A member that can respond becomes a
@@ -32,10 +32,10 @@ void failure_detector_expired(struct engine *e, node_id id, struct effects *fx);
 // Makes a node count as one that no transport reports (rule H4).
 void failure_detector_drop_record(struct engine *e, node_id id);
 
-// Call when a member has no presence record after a reconnection, and does not answer (rule H4).
+// Call when a member has no presence record after a reconnection, and does not respond (rule H4).
 void failure_detector_vanished(struct engine *e, node_id id, struct effects *fx);
 
-// Call when a member does not answer (rules H4 to H6).
+// Call when a member does not respond (rules H4 to H6).
 void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx);
 
 // Call when a leader's lease has timed out (rule L1). Its leave is tentative until it has been
@@ -48,9 +48,8 @@ void failure_detector_lease_ended(struct engine *e, node_id id, struct effects *
 void failure_detector_view_received(struct engine *e, const struct message *view,
                                     struct effects *fx);
 
-// Updates the sender's table entry from a message: whether it is alive, whether it can lead, and
-// its priority as leader. A third node's report of who leads updates only whether that leader can
-// lead.
+// Updates the sender's table entry from a message: whether it is alive, whether it is ready, and
+// its preference. A `hist` names no sender, and updates only whether its head is ready.
 void failure_detector_note_sender(struct engine *e, const struct message *m, struct effects *fx);
 
 // Marks silent members as gone, and evicts at most one node that has not been seen for a long time

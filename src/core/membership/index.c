@@ -62,7 +62,7 @@ int64_t index_settle_ns(const struct engine *e)
     return later(e->config.settle_ns, least_ns);
 }
 
-// How long a shard index stays valid unless another stable member list renews it.
+// How long an index stays valid unless another settled member list renews it.
 static int64_t index_lifetime_ns(const struct engine *e)
 {
     return e->params.cycle_ns + e->params.gap_ns * 7 / 2;
@@ -86,8 +86,8 @@ static void give_up(struct engine *e, struct effects *fx)
 void index_link_up(struct engine *e, struct effects *fx)
 {
     e->index.heard_ns = e->now_ns;
-    // Wait until other nodes' shard indexes have expired: a network partition may have healed
-    // during the disconnect.
+    // Wait until the other nodes' indexes have expired: two partitions may have met while this node
+    // was disconnected.
     e->index.usable_ns = e->now_ns + index_lifetime_ns(e);
     index_invalidate(e, fx);
     if (e->config.has_roster && !e->index.reported_settling) {
@@ -111,20 +111,20 @@ void index_expire(struct engine *e, struct effects *fx)
 
 // --- The member list expected from each turn -----------------------------------------------------
 // Each turn holder must publish a member list, and a missing list is treated as a network fault.
-// Receiving the leader's other messages does not prove full connectivity: a network path may drop
-// only large packets, and a bridge may forward only one channel. Each side of such a fault would
-// then assign shards by its own member list.
+// Receiving its beacons does not prove full connectivity: a network path may drop only large
+// packets, and a bridge may forward only one channel. Each side of such a fault would then take
+// indexes from its own member list.
 
-// Returns how long after a new leader's announcement its member list must arrive. The list is sent
-// when the node starts to lead, which in older releases can be three maximum latencies later.
+// Returns how long after a beacon its sender's member list must arrive. The list is sent when the
+// sender begins to hold the turn, which in older releases can be three gaps later.
 static int64_t view_wait_ns(const struct engine *e)
 {
     return e->params.gap_ns * 9 / 2 + 2 * params_slack_ns(&e->params);
 }
 
-// Records that a leader failed to publish a member list. Peers that run the Python implementation
-// and nodes that cannot lead are exempt, because they never publish one. That is checked here, at
-// the timeout, because it may not have been known when the node became leader.
+// Records that a turn has brought no member list. Python nodes and nodes that are not ready are
+// exempt, because they never publish one. That is checked here, at the timeout, because it may not
+// have been known when the turn began.
 static void miss_view(struct engine *e, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, e->index.view_of);
@@ -160,8 +160,8 @@ void index_cancel_view_wait(struct engine *e)
     e->index.view_due_ns = NEVER;
 }
 
-// Whether the outgoing leader has led for a full turn without publishing a member list. A leader
-// that was replaced early is not blamed; the threshold allows for message latency.
+// Whether the previous head has had a full turn without publishing a member list. A head that was
+// replaced early is not blamed; the threshold allows for the latency of the beacons.
 static bool has_passed_without_view(const struct engine *e)
 {
     int64_t two_gaps_ns = 2 * e->params.gap_ns;
@@ -195,8 +195,8 @@ void index_channel_works(struct engine *e, node_id id)
     nodes_get(&e->nodes, id)->viewless = 0;
 }
 
-// Records that a leader has published its member list as required. The list may come from the
-// previous leader. Lists without a sender are responses, which prove nothing about the leader.
+// Records that a turn holder, the current or an earlier one, has published its member list. A list
+// without `turn` is a response, which proves nothing about the turn holder.
 void index_view_received(struct engine *e, const struct message *m)
 {
     node_id sender =
@@ -206,8 +206,8 @@ void index_view_received(struct engine *e, const struct message *m)
     }
 }
 
-// Handles the timeout for the member list that the leader must publish. If the leader is known to
-// have stopped and is being replaced, the missing list does not count as a network fault.
+// Handles the timeout for the member list that the head must publish. If the head's turn has ended
+// early (rule H2), the missing list does not count as a network fault.
 void index_view_due(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= e->index.view_due_ns && e->handover.since_ns == NEVER) {
@@ -219,7 +219,8 @@ void index_view_due(struct engine *e, struct effects *fx)
 
 // --- Received messages ---------------------------------------------------------------------------
 
-// A backlog may arrive slowly. Only the answer to a request from after the silence marks its end.
+// Whether queued messages may still be arriving after a long silence. A backlog may arrive slowly,
+// so only the acknowledgement of a packet that was sent after the silence marks its end.
 static bool awaits_backlog(const struct engine *e)
 {
     int64_t silence_end_ns = e->index.stale_until_ns - e->params.gap_ns;
@@ -254,9 +255,9 @@ bool index_may_be_stale(const struct engine *e)
            awaits_backlog(e);
 }
 
-// Extends this node's right to its shard when the member list that confirms it may have been queued
-// during a suspend. The new lifetime therefore does not start now, but at the last leadership
-// announcement that was read without delay.
+// Renews this node's index when the settled member list may have waited in a queue. The new
+// lifetime therefore does not start now, but at the head's beacon, if that was not read late
+// (rule S2).
 static void renew_after_waking(struct engine *e)
 {
     const struct head *head = &e->turn.head;
@@ -266,8 +267,8 @@ static void renew_after_waking(struct engine *e)
     }
 }
 
-// Takes or renews this node's shard index (its position in the member list). It first waits until
-// `usable_ns`, because nodes from a healed network partition may still use their old indexes.
+// Takes or renews this node's index. It first waits until `usable_ns`, because nodes from another
+// partition may still use their old indexes.
 void index_acquire(struct engine *e, struct effects *fx)
 {
     if (!view_matches_members(e) || e->now_ns < e->index.usable_ns ||

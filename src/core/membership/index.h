@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// This node's shard index, by which applications divide work: its position in a stable member list
-// (rule S2). The index lasts until membership changes or the list is no longer confirmed.
+// This node's index, by which applications divide work: its position in a settled member list
+// (rule S2). The index lasts until membership changes or the list is no longer repeated.
 #ifndef CORE_MEMBERSHIP_INDEX_H
 #define CORE_MEMBERSHIP_INDEX_H
 
@@ -12,48 +12,48 @@ void index_link_up(struct engine *e, struct effects *fx);
 // Call for every received message, to detect a backlog after a long silence.
 void index_note_traffic(struct engine *e, struct effects *fx);
 
-// Starts the timeout within which the new turn's leader must publish a member list.
+// Starts the timeout within which the new head must publish a member list.
 void index_turn_begins(struct engine *e, struct effects *fx);
 
 // Resets the count of turns in which the node failed to publish a member list, and expects none
 // from its current turn.
 void index_forget_misses(struct engine *e, node_id id);
 
-// Resets that count alone, because another message of the node has passed the lists' channel.
+// Resets only the node's count of turns without a member list, because another of its messages has
+// arrived on the lists' channel.
 void index_channel_works(struct engine *e, node_id id);
 
 void index_view_received(struct engine *e, const struct message *m);
 
-// Records that the current leader has failed to publish a member list, if the timeout for that has
-// passed.
+// Records that the head has failed to publish a member list, if the timeout for that has passed.
 void index_view_due(struct engine *e, struct effects *fx);
 
-// Stops waiting for the current leader to publish its member list.
+// Stops waiting for the head to publish its member list.
 void index_cancel_view_wait(struct engine *e);
 
-// Whether the channel for member lists (GROUP/@) seems blocked: a leader's messages arrive on the
+// Whether the channel for member lists (GROUP/@) seems blocked: a member's beacons arrive on the
 // main channel, but the member lists that it must publish do not.
 bool index_channel_is_partitioned(const struct engine *e);
 
-// Gives up the shard index and restarts the wait for stable membership. Call when the members
+// Gives up the index and restarts the wait for the member list to settle. Call when the members
 // change.
 void index_invalidate(struct engine *e, struct effects *fx);
 
-// Gives up the shard index if it has expired.
+// Gives up the index if it has expired.
 void index_expire(struct engine *e, struct effects *fx);
 
 // Whether messages received now may have been queued: after a suspend (rule J4) or a long silence.
 bool index_may_be_stale(const struct engine *e);
 
-// Makes this node wait before it works on a new shard, until all shard assignments of the previous
-// member list have expired. Call when the list changes.
+// Makes this node take no new index until those of the previous member list have expired. Call when
+// the list changes.
 void index_await_old_indexes(struct engine *e);
 
-// Takes or renews this node's shard index, if allowed. Call when the member list is reported as
-// stable.
+// Takes or renews this node's index, if allowed. Call when the member list is sent or received as
+// settled.
 void index_acquire(struct engine *e, struct effects *fx);
 
-// How long membership must stay unchanged before the member list counts as stable (rule S1).
+// How long membership must stay unchanged before the member list settles (rule S1).
 int64_t index_settle_ns(const struct engine *e);
 
 // Whether the member list contains exactly the members that this node knows to be present.

@@ -5,8 +5,8 @@
 #include "core/base/predicates.h"
 #include "ranks.h"
 
-// Upper limit on how long a silent node is remembered, in leadership turns (rule H4). The usual
-// period is about 2 * (known nodes) * (ring size) turns, in which every live node gets to lead once
+// Upper limit on how long a silent node is remembered, in periods (rule H4). The usual time is
+// about 2 * (known nodes) * (ring size) periods, in which every ready node holds the turn once
 // (invariant I11).
 enum { FORGET_TURNS_MAX = 1000000 };
 

@@ -3,8 +3,8 @@
 
 #include "view_timer.h"
 
-// Member lists encode a node's leadership settings as one number: NUMBER_NEVER if `never` is set,
-// otherwise the priority `prefer`, plus NUMBER_PREEMPT if `preempt` is set.
+// Member lists encode a node's preference as one number: NUMBER_NEVER if `never` is set, otherwise
+// `prefer`, plus NUMBER_PREEMPT if `preempt` is set.
 enum { NUMBER_PREEMPT = 128, NUMBER_NEVER = 255 };
 
 static uint32_t encode_preference(struct preference preference)

@@ -13,8 +13,8 @@ void preference_received(struct engine *e, node_id id, struct preference prefere
 // node's preference.
 bool preference_adopt(struct engine *e, const struct members *members);
 
-// Writes each member's leadership settings, encoded as one number, in member list order. Returns
-// `numbers`, or NULL if all are zero.
+// Writes each member's preference, encoded as one number, in member list order. Returns `numbers`,
+// or NULL if all are zero.
 const uint32_t *preference_encode_all(const struct engine *e, uint32_t numbers[MEMBERS_MAX]);
 bool preference_is_set(const struct node *node);
 

@@ -25,10 +25,10 @@ void ranks_relocate(struct engine *e, void *memory)
     memcpy(e->ranks.ids, from, e->ranks.count * sizeof *from);
 }
 
-// Whether the node counts as a member. Peers that run the Python implementation never do, because
-// they take no shard of the work. A node that this node has never heard from counts if the member
-// list names it and it is not known to have left: a new node learns of its peers only gradually,
-// and a suspended one misses changes.
+// Whether the node belongs in the member list. Python nodes never do, because they take no index. A
+// node from which nothing has been received belongs if the current list names it and it is not
+// known to have left: a newcomer learns of the others only gradually, and a suspended node misses
+// changes.
 static bool is_member(const struct node *node)
 {
     if (node->is_away) {

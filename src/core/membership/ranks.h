@@ -21,8 +21,8 @@ void ranks_assign(struct engine *e, node_id id, uint32_t rank);
 // Re-evaluates whether a node counts as a member. Returns true if that has changed.
 bool ranks_update_member(struct engine *e, node_id id);
 
-// Re-evaluates whether a node is a member. If that has changed, this node stops working on its
-// shard, because the shards will be reassigned.
+// Re-evaluates whether a node is a member. If that has changed, this node gives up its index,
+// because a new member list will follow.
 void ranks_update_and_invalidate(struct engine *e, node_id id, struct effects *fx);
 
 // Whether a member list exists and all its members are in the node table.

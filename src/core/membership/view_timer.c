@@ -37,9 +37,8 @@ void view_timer_untagged(struct engine *e)
     e->view_timer.due_ns = NEVER;
 }
 
-// Schedules sending the current member list in reply to an outdated one. The leader does not reply,
-// because it publishes the list anyway. Nodes that have not led recently add a random delay,
-// because there may be many of them (rule M5).
+// The turn holder does not respond, because it publishes the list anyway. Nodes that are not on the
+// ring add a random delay, because there may be many of them (rule M5).
 void view_timer_schedule_response(struct engine *e)
 {
     int position = ring_find(&e->turn.ring, SELF);
