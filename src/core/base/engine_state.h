@@ -16,8 +16,8 @@
 
 enum phase {
     PHASE_DOWN, // the transport is not connected
-    // The node has just joined and only listens, until it learns who leads or a timeout passes
-    // (rule J1).
+    // The node has just joined and only listens, until a beacon or `hist` brings a ring or a
+    // timeout passes (rule J1).
     PHASE_LISTENING,
     PHASE_RUNNING,
     PHASE_SILENT, // sends nothing ever again: it has stopped, or its name is taken (rule J5)
@@ -25,11 +25,11 @@ enum phase {
 
 enum own_turn_state {
     OWN_TURN_IDLE,
-    // This node has announced its turn as leader, and waits one maximum network latency in case
-    // another node has announced a turn too.
+    // This node has sent its beacon, and waits one gap in case a competing beacon is on its way
+    // (rule W2).
     OWN_TURN_PENDING,
-    OWN_TURN_HOLDING, // it is this node's turn as leader
-    // This node is the current leader and has already announced its next turn (rule D2).
+    OWN_TURN_HOLDING, // this node is the turn holder
+    // This node holds the turn, and is pending through the beacon of its next one (rule D2).
     OWN_TURN_RENEWING,
 };
 
@@ -42,7 +42,7 @@ struct stored_value {
 
 struct self {
     bool enabled;
-    bool is_unhealthy; // the node withholds its value, and so cannot lead (rule J2)
+    bool is_unhealthy; // the node withholds its value, and so is not ready (rule J2)
     struct stored_value value;
 };
 
@@ -58,63 +58,61 @@ struct suspend_state {
 // (rule J5).
 struct join {
     enum phase phase;
-    bool sent_init;   // this node has sent or scheduled its join message
-    bool has_joined;  // it has done so at some time, although it may have been disabled since
-    bool sent_beacon; // this node has announced a turn as leader since it last joined
-    // The initial listening period has been extended, because Python peers reply slowly.
+    bool sent_init;   // this node has sent or scheduled its `init`
+    bool has_joined;  // this node has joined at some time, although it may be disabled now
+    bool sent_beacon; // this node has sent a beacon since it last joined
+    // The listening has been extended until a Python node's next beacon is due (rule X1).
     bool waits_for_pythons;
     bool rival_starts; // another node with the same name has started since this node joined
     int init_echoes;   // how many of this node's `init` messages the transport may still echo
     int64_t listen_start_ns;
     int64_t listen_end_ns;
-    // When to send this node's delayed join message. It is cancelled if another node sends a join
-    // message first (rule M5).
+    // When to send this node's delayed `init`. It is cancelled if another node sends one first
+    // (rule M5).
     int64_t init_ns;
-    int64_t probe_ns; // when to send the message that discovers Python peers
-    int64_t rival_ns; // when another node with the same name last announced a turn as leader
+    int64_t probe_ns; // when to send the query that discovers Python nodes (rule X1)
+    int64_t rival_ns; // when another process with the same name last sent a beacon
 };
 
-// A copy of a beacon (the message that starts a turn as leader) that this node has sent.
+// A copy of a beacon that this node has sent.
 struct sent_beacon {
     int64_t at_ns;
-    bool is_lone; // this node named no earlier leaders in the message
+    bool is_lone; // the beacon named no predecessor
     struct stored_value value;
 };
 
-// The messages ("beacons") with which this node announces that it becomes leader: the next one's
-// send time, and copies of the last two.
+// This node's beacons: the next one's send time, and copies of the last two.
 struct own_beacons {
-    int64_t due_ns; // when this node will next announce itself as leader
+    int64_t due_ns; // when this node will send its next beacon
     struct sent_beacon last, previous;
-    // Hash of this node's last leadership announcement, used to recognize that message if the
-    // transport echoes it back (rule J5).
+    // Hash of this node's last beacon, to recognize an echo or a duplicate of it (rule J5).
     uint64_t contents;
-    uint64_t slot; // number of the turn as leader that this node announced last
-    // This node knew of no other possible leader when it last announced itself as leader (rule D2).
+    uint64_t slot; // the slot of this node's last beacon
+    // This node was alone at its last beacon: it knew no other node that might take a turn
+    // (rule D2).
     bool was_alone;
 };
 
-// Tracks how many nodes use the current group parameters. If two nodes disagree on the parameters,
-// the more widely used set wins (rule V1).
+// Tracks how widely the current group parameters are used. Of two sets with the same version, the
+// more widely used one wins (rule V1).
 struct params_sync {
     uint32_t number; // counts parameter changes, starting at 1
-    bool is_running; // some node has already led the group with these parameters
+    bool is_running; // some node has sent a beacon with these parameters
     bool is_shared;  // another node uses the same parameters
-    // The warning that a peer's parameters differ from the locked local ones has been logged.
+    // The warning that another node's parameters differ from the locked local ones has been logged.
     bool logged_locked;
 };
 
-// Timers for the `vers` status messages, which announce this node and its parameters.
+// Timers for `vers`, with which this node introduces itself and spreads its parameters.
 struct vers_schedule {
     int64_t vers_ns;      // when to send this node's parameters (rule V1)
-    int64_t introduce_ns; // when to announce this node to newcomers (rule M1)
-    // Send a status message just before this node's next message about who leads (rule M1).
+    int64_t introduce_ns; // when to introduce this node (rule M1)
+    // Send `vers` just before this node's next beacon or `hist` (rule M1).
     bool introduce;
     // The only reason for introduce_ns is an `init` that this node received while it was listening.
     bool is_greeting;
     int64_t last_vers_ns;
-    // When this node last announced that it cannot lead, or that it hands leadership to a
-    // successor.
+    // When this node last announced that it is not ready, or named a successor (rule W1).
     int64_t last_end_ns;
 };
 
@@ -127,52 +125,49 @@ struct reported_events {
 
 // --- Turns ---------------------------------------------------------------------------------------
 
-// What this node knows about the current turn holder, whose id is the first entry in the list of
-// recent leaders.
+// What this node knows about the head, the first node of its ring, which has the current turn.
 struct head {
     int64_t learned_ns;
-    bool by_beacon; // the leader announced this turn itself; false if another node reported it
-    bool is_lone;   // the turn's announcement listed no earlier leaders (rule P1)
-    bool was_read_promptly; // the announcement was read promptly, not queued during a suspend
+    bool by_beacon; // this node knows of the turn from the head's own beacon, not from a `hist`
+    bool is_lone;   // the beacon named no predecessor (rule P1)
+    bool was_read_promptly; // the beacon was not read late (rule J4)
     bool is_repeat;         // the same node also held the previous turn
-    // The node that has announced that it replaces this leader before the leader's time is up
-    // (rule W2).
+    // The node that has announced, with `follows`, that it replaces the head early (rule W2).
     node_id follower;
-    uint64_t contents; // hash of the turn's announcement, to recognize a duplicate (rule F4)
+    uint64_t contents; // hash of the beacon, to recognize a duplicate (rule F4)
     struct stored_value value;
 };
 
 struct turn {
     struct ring ring;
-    // The list of recent leaders as it was before the current leader was added. It is restored if
-    // that leader loses against a node that claimed leadership at the same time (rule F2).
+    // The ring as it was before the head's turn began. It is restored if the head's beacon loses a
+    // collision (rule F2).
     struct ring previous_ring;
     struct head head;
     uint64_t slot; // number of turns that this node has seen begin
-    // When another node starts to lead: one maximum network latency after it announced its turn.
+    // When another node begins to hold the turn: one gap after its beacon.
     int64_t pending_end_ns;
 };
 
-// Records the last node that joined the leader rotation, and how many turns ago (rule E1).
+// The last node that entered the ring, and how many turns ago (rule E1).
 struct ring_entry {
     node_id who;
     uint64_t turns_since;
-    // This node saw `who` join the rotation. If false, `who` is a guess, and other nodes may guess
+    // This node saw `who` enter the ring. If false, `who` is a guess, and other nodes may guess
     // differently.
     bool is_observed;
 };
 
-// State for choosing the next node that joins the leader rotation (rules E1, X1).
+// State for choosing the outsider that enters the ring next (rules E1, X1).
 struct schedule {
-    // The node that most recently joined the set of nodes that take turns as leader.
-    // `previous_entry` is the previous value, restored if the current leader loses a conflict (rule
-    // F2).
+    // The last entry into the ring. `previous_entry` is its value from before the head's turn, and
+    // is restored if the head's beacon loses a collision (rule F2).
     struct ring_entry entry, previous_entry;
-    node_id expected; // the node that joins the leader rotation next, or NODE_ABSENT
+    node_id expected; // the outsider that enters the ring next, or NODE_ABSENT
     bool is_certain;  // `expected` is based on observation, not on a guess
     int64_t expected_by_ns;
-    // This node was due to join the ring, but has randomly decided to wait. It does that only in
-    // groups with peers that run the Python implementation, which join at random (rule X1).
+    // This node was due to enter the ring, but has randomly decided to wait. It does that only on a
+    // ring with Python nodes, which enter at random (rule X1).
     bool lost_random_entry;
 };
 
@@ -180,22 +175,22 @@ struct own_turn {
     enum own_turn_state state;
     uint64_t hold_slot;
     int64_t hold_end_ns, pending_end_ns;
-    int64_t acked_ns; // send time of the last acknowledged packet (rule J3)
-    int64_t sent_ns;  // time of the last send that needs an acknowledgement (rule J6)
-    bool is_late;     // the last acknowledgement took longer than the maximum latency (rule J6)
+    int64_t acked_ns;       // send time of the last acknowledged packet (rule J3)
+    int64_t sent_ns;        // time of the last send that needs an acknowledgement (rule J6)
+    bool is_late;           // the last acknowledgement took longer than a gap (rule J6)
     int64_t request_ack_ns; // when to request an acknowledgement (rule J3)
     int64_t awake_ns;       // when a timer checks that this process is not suspended (rule Y1)
     // The timer at `awake_ns` fired on time, so the process was not suspended and may finish its
-    // turn as leader (rule Y1).
+    // turn (rule Y1).
     bool is_awake;
-    // If the previous leader names this node as its successor, this node may lead at once, without
-    // the usual wait for competing claims (rule H2).
+    // If the previous turn holder names this node as its successor, this node may hold the turn at
+    // once, without the pending gap (rule H2).
     bool may_inherit;
-    bool is_successor; // the previous leader has named this node as successor (rule H2)
+    bool is_successor; // the previous turn holder has named this node as successor (rule H2)
 };
 
-// The last two other nodes that announced a turn as leader, and when. This node must wait a minimum
-// time after them before it announces its own turn (rule W1).
+// The last two other nodes that sent a beacon with a value, and when. This node must wait a minimum
+// time after them before it sends its own (rule W1).
 struct minimum_waits {
     int64_t joined_ns; // when this node joined the group and began to listen
     struct {
@@ -207,31 +202,31 @@ struct minimum_waits {
 // State for replacing a turn holder early, because it has stopped or is gone (rule H2).
 struct handover {
     int64_t since_ns;  // when the hand-over may start; NEVER: no hand-over
-    node_id successor; // the successor that the current leader has chosen, or NODE_ABSENT
+    node_id successor; // the successor that the head has named, or NODE_ABSENT
 };
 
-// A scheduled message that tells other nodes the list of recent leaders (rules J1, F3).
+// A scheduled `hist`, which sends a ring to the other nodes (rules J1, F3).
 struct hist_schedule {
     int64_t at_ns;
-    // Set after a network partition has healed. The message then carries `ring`, this side's list
-    // of recent leaders from before the merge, instead of the current list (rule F3).
+    // Set after two partitions have met. The `hist` then carries `ring`, this side's ring from
+    // before the merge, instead of the current one (rule F3).
     bool is_after_merge;
     struct ring ring;
     struct stored_value value;
-    int64_t sent_ns; // when this node, as leader, last sent the list of recent leaders
+    int64_t sent_ns; // when this node, as head, last sent a `hist`
 };
 
-// --- Member lists ---------
+// --- Member lists --------------------------------------------------------------------------------
 
 // The current member list: a numbered list of the group's members (rule S1).
 struct view {
     int64_t number; // 0: no member list yet
     char publisher[NAME_MAX_BYTES];
     size_t publisher_len;
-    // Whether this member list has been sent or received, and whether that message declared the
-    // membership stable.
+    // Whether this member list has been sent or received, and whether it was settled in that
+    // message.
     bool announced, announced_settled;
-    int64_t settled_ns;  // when another node last reported the member list as stable
+    int64_t settled_ns;  // when the member list was last received as settled
     bool logged_no_view; // this node has logged why no member list can be built (rules S1, S3)
     bool is_wrong;       // the member list names a departed node and must be replaced (rule S1)
 };
@@ -245,18 +240,17 @@ struct ranks {
     uint32_t named; // how many of the present members are also in the member list
 };
 
-// This node's shard index: its position in the member list, by which applications divide work (rule
-// S2).
+// This node's index: its position in the member list, by which applications divide work (rule S2).
 struct index {
-    int64_t end_ns; // when the shard index expires; NEVER if this node has none
-    // No new shard index is taken before this time, because other nodes may still use the indexes
-    // from the previous member list.
+    int64_t end_ns; // when the index expires; NEVER if this node has none
+    // No new index is taken before this time, because other nodes may still use the indexes from
+    // the previous member list.
     int64_t usable_ns;
     int64_t changed_ns;     // last change of the member list or the observed membership
-    int64_t gave_up_ns;     // when this node gave up its last shard index
+    int64_t gave_up_ns;     // when this node gave up its last index
     int64_t heard_ns;       // when the last message from any node arrived
     int64_t stale_until_ns; // messages read before this time may have been queued for long
-    int64_t view_due_ns;    // by when the current leader must have published its member list
+    int64_t view_due_ns;    // by when the head must have published its member list
     int64_t missed_ns;      // when a member list last failed to arrive
     node_id view_of;        // the node that should publish the current turn's member list
     bool reported_settling;
@@ -265,22 +259,22 @@ struct index {
 // Timers for sending member lists (rule S1).
 struct view_timer {
     int64_t sent_ns;     // when this node last sent a member list
-    int64_t due_ns;      // when to publish the member list next; set only while this node leads
-    int64_t response_ns; // when to answer an outdated member list with the current one
+    int64_t due_ns;      // when to publish the member list next; set only for the turn holder
+    int64_t response_ns; // when to respond to an outdated member list with the current one
 };
 
 // State for the safe reassignment of work: when the member list changes, each member confirms that
-// it has stopped working on its old shard before shards are assigned again (rule S4).
+// it has stopped its old work before the new list settles (rule S4).
 struct drain {
-    bool was_settled;     // the current member list has been declared stable
-    int64_t settled_view; // number of the last member list that was declared stable
-    // A node that is not in the current member list may still be working on its old shard.
+    bool was_settled;     // the current member list has been sent or received as settled
+    int64_t settled_view; // number of the last member list that settled
+    // A node that is not in the current member list may still be doing its old work.
     bool awaits_unlisted;
-    bool undrained; // the application has not yet reported that it stopped working on its shard
-    bool has_stale_work; // the application's shard was assigned by an earlier member list
-    // When to tell the group that this node has stopped working on its old shard, or NEVER.
+    bool undrained;      // the application has not yet reported that its work has stopped
+    bool has_stale_work; // the application's work belongs to an earlier member list
+    // When to send `drained`, or NEVER.
     int64_t due_ns;
-    int64_t sent_ns; // when this node last told the group that it had stopped that work
+    int64_t sent_ns; // when this node last sent `drained`
 };
 
 // State for members that have announced a planned absence (rule S5).
@@ -291,7 +285,7 @@ struct absence {
 // The questions to members whose presence is in doubt (rule H4).
 struct doubts {
     int64_t connected_ns;
-    int64_t check_ns; // when to look for silent members and overdue answers
+    int64_t check_ns; // when to look for silent members and overdue responses
     int64_t ask_ns;   // when to send the questions that are due, or NEVER
     int64_t sent_ns;  // when this node last sent questions
     int64_t list_ns;  // by when a member list should follow the last `init`, or NEVER
@@ -303,7 +297,7 @@ struct doubts {
 
 enum lease_state {
     LEASE_IDLE,
-    LEASE_CLAIMING, // this node has announced that it wants to lead, and waits (rule L2)
+    LEASE_CLAIMING, // this node has sent a claim, and waits for objections (rule L2)
     LEASE_LEADING,
     LEASE_STOPPING, // stepped down, but renews the lease until its service has stopped (rule L7)
     // Lost the role and no longer renews the lease, but releases it only when its service has
@@ -311,16 +305,15 @@ enum lease_state {
     LEASE_LAPSING,
 };
 
-// A message (leadership claim or heartbeat) that this node has sent to obtain or extend its lease
-// (rule L3).
+// A claim or heartbeat that this node has sent to obtain or extend its lease (rule L3).
 struct renewal {
     int64_t sent_ns; // NEVER if this entry is unused
     int64_t end_ns;  // the new end of the lease, if this renewal takes effect
-    int64_t gap_ns;  // the maximum latency that the group assumed at `sent_ns`
+    int64_t gap_ns;  // the group's gap at `sent_ns`
     int64_t seq, epoch;
     node_id deputy;
-    // This heartbeat was sent so close to the lease's expiry that the backup leader may already be
-    // taking over. It extends the lease only if the backup leader confirms receipt.
+    // This heartbeat was sent so close to the lease's expiry that the deputy may already be taking
+    // over. It extends the lease only if the deputy confirms it.
     bool is_late;
 };
 
@@ -328,8 +321,8 @@ struct lease {
     enum lease_state state;
     int64_t seq;                // sequence number of the last lease message sent
     int64_t epoch, first_epoch; // the current fencing token, and the one used in the first claim
-    int64_t claimed_ns;         // when this node sent the first message of its leadership claim
-    // `is_forced`: this node claims leadership without waiting for the old leader's lease, because
+    int64_t claimed_ns;         // when this node sent its first claim
+    // `is_forced`: this node claims the role without waiting for the old leader's lease, because
     // that leader is reported as gone (rule L6). `is_successor`: the old leader has handed over to
     // this node (rule L5).
     bool is_forced, is_successor;
@@ -338,11 +331,11 @@ struct lease {
     // The oldest and the newest lease renewal that are still waiting for the transport's
     // acknowledgement. `newest` is not cleared when its acknowledgement arrives.
     struct renewal oldest, newest;
-    node_id confirmed_by;  // the backup leader that last confirmed a heartbeat
+    node_id confirmed_by;  // the deputy that last confirmed a heartbeat
     int64_t confirmed_seq; // sequence number of the newest confirmed heartbeat
     int64_t confirmed_ns;  // when the last confirmation arrived
     int64_t reported_ns, reported_epoch;
-    // The node to which this leader is handing over leadership, or NODE_ABSENT (rule L5).
+    // The node to which this leader is handing over its role, or NODE_ABSENT (rule L5).
     node_id successor;
     int64_t confirm_by_ns; // deadline for the successor's confirmation; NEVER if none is awaited
     // The service has stopped, and the release waits until this time for the deputy to confirm
@@ -390,7 +383,7 @@ struct lease_wait {
 };
 
 // How many leases of other processes are tracked: enough for one leader and many nodes that claim
-// leadership at the same time.
+// the role at the same time.
 enum { LEASE_WAITS_MAX = 8 };
 
 struct lease_waits {
@@ -404,15 +397,15 @@ struct lease_waits {
     node_id leader;    // sender of the last heartbeat; NODE_ABSENT: none, or this node
     uint64_t leader_nonce;
     int64_t leader_epoch;
-    node_id deputy; // the backup leader: the node that takes over first if the leader fails
-    // The node that led before the connection was lost. It may reclaim leadership first after
-    // reconnecting (rule L9).
+    node_id deputy; // the node that takes over first if the leader fails
+    // The node that led before the connection was lost. It may claim the role first after the
+    // reconnection (rule L9).
     node_id resumer;
 };
 
 struct standby {
-    int64_t blocked_ns; // the last time at which this node was not allowed to claim leadership
-    // Random part of the delay before claiming leadership; NEVER until it is chosen (rule M5).
+    int64_t blocked_ns; // the last time at which this node was not allowed to claim the role
+    // Random part of the delay before a claim; NEVER until it is chosen (rule M5).
     int64_t spread_ns;
     // When a timer last fired. Timers fire only while the receive queue is empty, so every unread
     // message arrived after this time.
@@ -421,7 +414,7 @@ struct standby {
     // lead without the usual wait (rule L5).
     int64_t inherit_by_ns;
     int64_t wake_ns, offer_ns, relay_ns;
-    int64_t response_seq, response_epoch; // sequence number and epoch of the message being answered
+    int64_t response_seq, response_epoch; // of the message that this node is responding to
     bool owes_response;
 };
 
@@ -452,7 +445,7 @@ struct silence {
 struct epoch {
     int64_t highest; // highest epoch of any leader, whether seen directly or reported by others
     int64_t of_heartbeats; // highest epoch in the heartbeats that this node received or sent
-    int64_t claimed;       // highest epoch in any lease message, including failed leadership claims
+    int64_t claimed;       // highest epoch in any lease message, including failed claims
     int64_t clock_offset_us;
 };
 
@@ -485,14 +478,14 @@ struct witness {
     enum witness_state state;
     int64_t opened_ns, accepted_ns;
     int64_t requested_ns;  // send time of the newest request
-    int64_t answered_ns;   // send time of the newest answered request
-    int64_t unanswered_ns; // since when an answer is outstanding, or NEVER
+    int64_t answered_ns;   // send time of the newest request that has a response
+    int64_t unanswered_ns; // since when a response is outstanding, or NEVER
     int64_t evicted_ns;    // when this node last lost a connection while it competed (rule U5)
     int64_t suspected_ns;  // since when another voter is known to hold the witness, or NEVER
     int64_t failed_ns;     // when `has_failed` was set
     bool is_shared;        // the witness has served two connections at once (rule U7)
     bool is_unreachable;   // the last probe has failed
-    bool has_failed;       // the last attempt has failed, or its connection got no answer
+    bool has_failed;       // the last attempt has failed, or its connection got no response
     bool has_moved;        // this node has followed the name to another address
     bool gives_way;        // this node cannot serve (rule U5)
     uint32_t attempts;     // so far, which numbers the connections
