@@ -65,7 +65,7 @@ void emit_ring(const struct engine *e, struct history *to, const struct ring *fr
 
 bool beacon_fits_packet(const struct engine *e, node_id predecessor)
 {
-    // This node's name appears twice: as the sender, and in the list of recent leaders.
+    // This node's name appears twice: as the sender, and in the history.
     size_t mine = 2 * (size_t)nodes_name(&e->nodes, SELF).len;
     size_t other = nodes_name(&e->nodes, predecessor).len;
     return FRAME_BYTES + e->self.value.len + mine + other + 2 * NAME_HEAD_BYTES <=

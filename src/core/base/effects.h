@@ -22,11 +22,10 @@ void emit_witness(struct effects *fx, enum witness_action action);
 // Converts a list of node ids to their names, which are borrowed from the node table.
 void emit_ring(const struct engine *e, struct history *to, const struct ring *from);
 
-// Whether the previous leader's name fits into this node's leadership announcement without
-// exceeding the packet size limit.
+// Whether this node's beacon has room for the name of `predecessor` within the packet size limit.
 bool beacon_fits_packet(const struct engine *e, node_id predecessor);
 
-// Fills in a message's list of recent leaders with at most `limit` names from `ring`. The oldest
+// Fills in the history of a beacon or `hist` with at most `limit` names from `ring`. The oldest
 // names are left out if the packet would be too large.
 void fill_beacon_history(const struct engine *e, struct message *m, const struct ring *ring,
                          uint32_t limit);

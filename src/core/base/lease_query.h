@@ -50,7 +50,8 @@ uint32_t voters_hash(const struct engine *e);
 // Returns the UNSAFE_* flags that this node itself has set.
 uint32_t unsafe_flags(const struct engine *e);
 
-// Whether no take-over test is outstanding, and the PROOF_* flags of this node (rule U7).
+// These functions return whether no take-over test is outstanding, and this node's PROOF_* flags
+// (rule U7).
 bool is_witness_proved(const struct engine *e);
 uint32_t proof_flags(const struct engine *e);
 

@@ -5,7 +5,7 @@
 #define CORE_BASE_LIMITS_H
 
 #ifndef CORE_RING_MAX
-#define CORE_RING_MAX 64 // maximum number of nodes in the leader rotation
+#define CORE_RING_MAX 64 // maximum number of nodes on the ring
 #endif
 #ifndef CORE_MEMBERS_MAX
 #define CORE_MEMBERS_MAX 512 // maximum number of members in a member list

@@ -27,16 +27,16 @@ enum message_type {
     MESSAGE_VERS,
     MESSAGE_PING,
     MESSAGE_HIST,
-    // The following types are sent on a separate channel, because peers that run the Python
-    // implementation exit on an unknown message type.
+    // The following types are sent on a separate channel, because Python nodes exit on an unknown
+    // message type (rule X1).
     MESSAGE_VIEW,    // the member list (rule S1)
-    MESSAGE_DRAINED, // the sender has stopped working on its old shard (rule S4)
+    MESSAGE_DRAINED, // the sender has stopped the work of its old index (rule S4)
     MESSAGE_TELL,    // application data, not handled by the engine (rule S6)
     MESSAGE_SHARDS,  // the shards that the sender owns and wants (rule N0)
-    MESSAGE_CLAIM,   // the sender wants to lead (rule L2)
+    MESSAGE_CLAIM,   // the sender claims the steady role (rule L2)
     MESSAGE_BEAT,    // the leader's heartbeat (rule L3)
-    MESSAGE_RELEASE, // the sender gives up its lease or claim, or answers the leader
-    MESSAGE_WAIT,    // tells joining nodes how much longer the leader's lease lasts (rule L1)
+    MESSAGE_RELEASE, // the sender gives up its lease or claim, or responds to the leader
+    MESSAGE_WAIT,    // relays the rest of the leader's lease to newcomers (rule L1)
 };
 
 // Whether the message type travels on the group's second channel, GROUP/@, which Python nodes do
@@ -54,21 +54,21 @@ static inline bool message_is_lease_type(enum message_type type)
 // The highest epoch and sequence number: a double holds all integers up to it.
 #define EPOCH_MAX (INT64_C(1) << 53)
 
-// The longest lease duration that a message may contain: twice the longest allowed turn of a turn
-// holder plus three times the longest allowed latency, rounded up.
+// The longest lease that a message may contain: two cycles and three gaps at their upper bounds,
+// rounded up.
 enum { LEASE_MAX_MS = 200000000 };
 
-// Fields that only the lease messages have (`claim`, `beat`, `release` and `wait`).
+// The fields of the lease messages (`claim`, `beat`, `release` and `wait`).
 struct lease_fields {
     int64_t seq;   // grows with each lease message of a process
-    int64_t heard; // in a response: the sequence number of the message that it answers, or 0
+    int64_t heard; // in a response: the `seq` of the message that it responds to, or 0
     // Lease duration. A `release` has it if it names a successor, or if it is the response of a
     // node that cannot lead at once (rule L5).
     uint32_t for_ms;
     // In a claim: the sender does not wait for the old leader's lease to expire, because that
     // leader is reported as gone (rule L6).
     bool forced;
-    bool confirm; // in a heartbeat: the backup leader (`deputy`) must acknowledge it
+    bool confirm; // in a heartbeat: the deputy must confirm it
     bool offer;   // in a `release` message: the sender asks the leader to hand over to it (rule L5)
     // In a heartbeat: the leader has only just met its first other member, or a member has
     // confirmed a heartbeat (rule L4).
@@ -78,7 +78,7 @@ struct lease_fields {
     // In a `release`: the sender's next lease message follows within this time, or 0 (rule H5).
     uint32_t next_ms;
     struct name asked;  // an overdue member that is asked to respond; may be empty (rule H5)
-    struct name deputy; // in a heartbeat: the backup leader, which takes over first; may be empty
+    struct name deputy; // in a heartbeat: the node that takes over first; may be empty
     // The remaining fields are used only under voting. A `vers` has `voters` too.
     uint64_t to;     // in a vote: the process whose message `heard` gets the vote (rule U2)
     uint32_t voters; // the hash of the sender's list of voters (rule U1)
@@ -133,9 +133,9 @@ enum { PREFER_MAX = 100 };
 struct members {
     size_t count;
     const struct name *names;
-    const uint32_t *preferences; // each member's leadership preference, as a number (rule S3)
-    // One flag per member: 1 if the member has not yet confirmed that it stopped working on its old
-    // shard (rule S4). Element 0 is an extra flag for all nodes that are not in the member list.
+    const uint32_t *preferences; // each member's preference, as a number (rule S3)
+    // One flag per member: 1 if the member has not yet confirmed that it has stopped its old work
+    // (rule S4). Element 0 is an extra flag for all nodes that are not in the member list.
     const uint32_t *waits;
     const uint32_t *away_s; // each member's remaining planned absence, in seconds (rule S5)
 };
@@ -150,7 +150,7 @@ enum { RULES_SUPPORTED_MIN = 4, RULES_CURRENT = 4, RULES_MAX = 1000000 };
 enum params_usage {
     USE_GROUP, // several nodes
     USE_LONE,  // only the sender
-    USE_NONE,  // no node yet, because the sender has only just joined
+    USE_NONE,  // the sender knows of no beacon that was sent with the set
 };
 
 // Storage for the arrays of a struct members.
@@ -163,52 +163,51 @@ struct members_buffer {
 
 struct message {
     enum message_type type;
-    // The sender's name. In a member list this is the node that created the list, and a history
-    // message leaves it unset.
+    // The sender's name. In a member list this is the list's publisher, and a `hist` leaves it
+    // unset.
     struct name node;
-    // The sender's group parameters. This and the following fields belong to status messages,
-    // unless noted.
+    // The sender's group parameters. This and the following fields belong to `vers`, unless noted.
     struct params params;
     enum params_usage use; // how many nodes use `params`
     // Random id of the sending process, from 1 to NONCE_MAX, or 0 if absent. Application and lease
     // messages carry it too.
     uint64_t nonce;
-    bool unready; // the sender cannot lead now
-    // The message is a probe that discovers Python peers: its outdated parameter version makes them
-    // reply (rule J1).
+    bool unready; // the sender is not ready
+    // The message is a query, which discovers Python nodes: its outdated parameter version makes
+    // them respond (rule X1).
     bool asks;
     bool left;    // the sender leaves the group
     bool minimal; // the sender needs member lists only after a change (rule S9)
     bool resigns; // sent by older releases, and only shown in traces
-    // The sender's chosen successor, if any: as turn holder in a status message (rule H2), or as
-    // lease holder in a `release` message (rule L5).
+    // The sender's chosen successor, if any: for the turn in a `vers` (rule H2), or for the steady
+    // role in a `release` (rule L5).
     struct name successor;
-    struct name follows; // the leader that the sender is about to replace early, if any (rule W2)
-    struct preference preference; // the sender's leadership preference
+    struct name follows; // the head that the sender is about to replace early, if any (rule W2)
+    struct preference preference; // the sender's own (rule S3)
     uint32_t away_s;              // seconds for which the sender may be absent, or 0 (rule S5)
     // The sender's protocol version, or 0. A turn holder's member list carries it too (rule O1).
     uint32_t rules;
-    // In a message that says who leads: the value with which that leader breaks ties in elections.
+    // In a beacon or `hist`: the head's value, which breaks ties (rule P1).
     struct value value;
-    // In a message that says who leads: the most recent leaders, newest first. Never empty.
+    // In a beacon or `hist`: the latest beacon senders, newest first. Never empty.
     struct history history;
     // The member list's sequence number, 1 to VIEW_MAX. In a `drained` message: the sender has
     // stopped all work that was assigned by the lists up to this number.
     int64_t view;
-    bool settled; // membership is stable, so each member may start working on its shard
-    // An earlier message declared this member list stable, although this message does not. Members
-    // may therefore still be working on the shards that the list assigned (rule S4).
+    bool settled; // membership is stable, so each member may take its index (rule S2)
+    // The member list was settled before, although it is not in this message. Members may therefore
+    // still be working under the indexes that it gave (rule S4).
     bool shared;
-    // Position in the member list of the sender, if it is currently the turn holder; else 0.
+    // The sender's position in the member list, if it is pending or holds the turn; otherwise 0.
     uint32_t turn;
     struct members members; // the member list's nodes, at least one
     const uint8_t *data;    // payload of an application (`tell`) message
     size_t data_len;
 #if CORE_HAS_LEASE
     // The epoch (fencing token), or 0 (rule L8). Lease messages carry the sender's own epoch;
-    // status messages and member lists carry the highest epoch that the sender knows.
+    // `vers` and member lists carry the highest epoch that the sender knows.
     int64_t epoch;
-    struct lease_fields lease; // set only in lease messages
+    struct lease_fields lease; // for lease messages; `vers` and `shards` use a few of its fields
     struct shard_fields shards;
 #endif
 };
@@ -243,7 +242,7 @@ enum drop {
     DROP_BOUNDS,     // a number or a set of parameters out of bounds
     DROP_NAME,       // invalid node name
     DROP_VALUE,      // the node's value is over 256 bytes, a map, or not finite
-    // The list of recent leaders is empty, has over 64 names or a duplicate, or does not begin with
+    // The history is empty, has over 64 names or a duplicate, or in a beacon does not begin with
     // the sender.
     DROP_HISTORY,
     // The member list is empty, has over 512 names or a duplicate, or has more per-member numbers

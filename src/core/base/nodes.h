@@ -23,7 +23,7 @@ enum doubt {
     DOUBT_SILENT,      // it has missed a turn, or been silent for a whole rotation
     DOUBT_OMITTED,     // a member list lacks it
     DOUBT_RAISED,      // by its record or the lack of one, a question, a death, or rule H6
-    DOUBT_CLOSED,      // it has not answered
+    DOUBT_CLOSED,      // it has not responded
 };
 
 // Without presence notifications, a node counts as gone after it has missed this many turns.
@@ -62,14 +62,14 @@ struct node {
         uint64_t incarnation; // id of the node's current process, or 0 if unknown (rule H1)
         int64_t gone_ns;
         int64_t last_message_ns; // time of the node's last own message
-        bool is_actord;          // known to run actord, not the Python implementation
+        bool is_actord;          // known to be an actord node, not a Python node
         bool heard;              // the node's current process has sent a message
         bool needs_lists;        // has sent a `vers` without `minimal` (rule S9)
         bool is_legacy;          // has been logged as running release 0.2.0 or older (rule O1)
         bool gone; // has left or was reported as gone, and has been silent since (rule H1)
         bool
-            // The node is marked as gone only because its leader lease timed out. Such a node keeps
-            // its place in the leader rotation.
+            // The node is gone only because its lease or the questions to it timed out, so it keeps
+            // its turns (rules L1, H6).
             stays_in_rotation;
         bool has_left; // has announced its own departure
         bool present;  // reported as present by the transport (rule H1)
@@ -77,8 +77,8 @@ struct node {
         // joined at some time.
         bool member, was_member;
         bool is_end_reported; // a leave event has followed the last message with `incarnation`
-        // The node's lease timed out, and no lease message or member list has come from it since
-        // (rule L1).
+        // The node's lease or the questions to it timed out, and no lease message or member list
+        // has come from it since (rules L1, H6).
         bool timed_out;
         // The node's current process has sent a lease message, and so responds to `ask` (rule H6).
         bool can_respond;
@@ -86,31 +86,30 @@ struct node {
         bool is_leave_tentative; // its last event is a leave that the questions have yet to confirm
     };
     PART(schedule) struct {
-        uint64_t known_slot; // number of the turn in which the node's first message arrived
-        uint64_t sent_slot;  // number of the last turn that the node announced as leader
+        uint64_t known_slot; // the slot in which the node's first message arrived
+        uint64_t sent_slot;  // the slot from which its time without a beacon counts (rule X1)
         uint8_t missed;      // how many turns the node has missed since its last message
     };
     PART(beacon_recv) struct {
-        int64_t joined_ns; // time of the node's last `init` join message
-        // Evidence for detecting a peer that can send but not receive (rule F6). `beacon_ns`: when
-        // the peer last announced itself as leader, or 0. `vers_sent_ns`: when, before that, the
-        // local node last broadcast that it can lead. `is_early`: the peer's announcement came
-        // early, which shows that the peer believes it is alone.
+        int64_t joined_ns; // time of the node's last `init`
+        // Evidence that the node is one-way (rule F6). `beacon_ns`: when its last beacon arrived,
+        // or 0. `vers_sent_ns`: when, before that, the local node last sent `vers` while ready.
+        // `is_early`: that beacon came early, which shows that the node believes that it is alone.
         int64_t beacon_ns, vers_sent_ns;
         bool is_early;
-        // When the node last showed that it receives no messages, or 0 (rule F6).
+        // When the node last proved to be one-way, or 0 (rule F6).
         int64_t one_way_ns;
     };
     PART(params_sync) struct {
         uint32_t
-            // Equals `params_sync.number` if this peer is known to use the local node's current
+            // Equals `params_sync.number` if the node is known to use the local node's current
             // parameters. That counter grows whenever the local parameters change (rule V1).
             params_number;
     };
     // The node is in a planned absence (rule S5). The field is placed here to fill padding.
     PART(absence) bool is_away;
     PART(hist_send) struct {
-        // When a message that reports this node as leader was last sent or received.
+        // When a `hist` with this node as its head was last sent or received.
         int64_t hist_ns;
     };
     PART(ranks) struct {
@@ -125,7 +124,7 @@ struct node {
         uint8_t viewless;
     };
     PART(preference) struct {
-        // The node's priority for becoming leader, as last reported (rule S3).
+        // The node's preference for index 1 and the steady role, as last reported (rule S3).
         struct preference preference;
     };
     PART(absence) struct {
@@ -134,13 +133,13 @@ struct node {
 #if CORE_HAS_LEASE
     PART(doubt) struct {
         int64_t reported_ns;      // when a presence record last showed that the node is alive
-        int64_t doubted_alive_ns; // the node's last sign of life when `doubt` began
+        int64_t doubted_alive_ns; // when the node was last known alive, as of the start of `doubt`
         int64_t doubt_due_ns;     // when to ask again, or to decide
         int64_t asked_ns;         // when the last of the `questions` was delivered
         enum doubt doubt;
         uint8_t questions;    // of any node, that the broker has delivered during this doubt
         uint8_t undelivered;  // this node's own questions since then
-        bool lacks_record;    // none has come since this node's last outage
+        bool lacks_record;    // no presence record has come since the local node's last outage
         bool is_passive;      // the node has been silent for a whole rotation
         uint16_t keepalive_s; // as the node has announced it, or 0
     };
@@ -163,16 +162,15 @@ struct node {
         // The node has confirmed that it stopped all work assigned by the member lists up to this
         // sequence number (rule S4).
         int64_t drained_view;
-        // Sequence number of the last member list that may have assigned a shard of work to the
-        // node, or 0 (rule S4).
+        // Number of the last member list that may have given the node an index, or 0 (rule S4).
         int64_t owned_view;
     };
 };
 
 struct nodes {
     struct node *entries;
-    // Node ids sorted by (hash, name). Used for binary search, and to choose the next node that
-    // joins the leader rotation (rule E1).
+    // Node ids sorted by (hash, name). Used for binary search, and to choose the outsider that
+    // enters the ring next (rule E1).
     node_id *order;
     uint32_t allocated; // number of entries that have memory
     uint32_t capacity;

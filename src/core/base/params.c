@@ -92,8 +92,7 @@ int params_compare(const struct params *a, const struct params *b)
 
 int params_ring_size(const struct params *p)
 {
-    // Keep at least two recent leaders, because each new leader's announcement also names its
-    // predecessor.
+    // The ring has at least two nodes, because a beacon names its sender and its predecessor.
     return p->nodes < 0 ? RING_MAX : p->nodes < 2 ? 2 : p->nodes;
 }
 
@@ -131,16 +130,15 @@ int64_t failover_bound_turn_ns(const struct params *params, int64_t latency_ns)
     return params->cycle_ns + params->gap_ns / 10 * 37 + latency_ns + 2 * params_slack_ns(params);
 }
 
-// Returns the longest failover time of the turn holder if its death is reported at once: two
-// network latencies until the successor announces itself, and one more until it leads.
+// The bound is two gaps until the next node sends its beacon, and one more while that node is
+// pending.
 int64_t failover_bound_notified_turn_ns(const struct params *params)
 {
     return 3 * params->gap_ns + params_slack_ns(params);
 }
 
-// Returns the longest failover time of the steady leader if its death is reported at once. The best
-// candidate then claims leadership immediately. One more round trip is allowed in case another node
-// claims it at the same time.
+// The best candidate claims the role as soon as it is notified. One more round trip is allowed in
+// case another node claims it at the same time.
 int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns)
 {
     int64_t claim_ns = latency_ns + params->gap_ns / 4;
@@ -148,8 +146,8 @@ int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns
     return claim_ns + settle_ns + latency_ns + params_slack_ns(params);
 }
 
-// Returns the longest failover time if the steady leader falls silent. In the worst case it has
-// named no backup leader, and all candidates wait until its lease has expired.
+// In the worst case the leader has named no deputy, and all candidates wait until its lease has
+// expired.
 int64_t failover_bound_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns)
 {
     return lease_ns + failover_bound_killed_ns(params, latency_ns);

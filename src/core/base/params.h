@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { RING_MAX = CORE_RING_MAX }; // maximum number of nodes in the leader rotation
+enum { RING_MAX = CORE_RING_MAX }; // maximum number of nodes on the ring
 
 // The parameters that all nodes of a group share. When adding one, also update the codec
 // (core/wire/), lib/recorder/record_input.c, checkpoint.c, the setters in lib/config/actor_config.c
@@ -19,7 +19,7 @@ struct params {
     int64_t version; // 0 to 2^53
     int64_t cycle_ns;
     int64_t gap_ns;
-    int32_t nodes; // number of nodes in the leader rotation; -1 means RING_MAX
+    int32_t nodes; // the size of the ring; -1 means RING_MAX
     int32_t splits;
     int32_t n_hosts;
     bool force_in;
@@ -39,29 +39,30 @@ int params_float_bytes(double seconds);
 
 int params_ring_size(const struct params *params); // returns 2 to RING_MAX
 
-// Returns the safety margin for late timers and clock drift. A leader stops this long before the
-// nominal end of its turn.
+// Returns the slack, which allows for late timers and clock drift. A turn holder stops this long
+// before the end of its cycle.
 int64_t params_slack_ns(const struct params *params);
 
-// Clamps a requested lease duration: at least 2 * maximum latency, at most 2 * (turn length +
-// maximum latency) (rule L1). 0 selects the longest lease.
+// Clamps a requested lease: at least 2 gaps, at most 2 cycles + 2 gaps (rule L1). 0 selects the
+// longest lease.
 int64_t params_lease_ns(const struct params *params, int64_t wanted_ns);
 
 // The heartbeat interval of a leader with this lease (rule L3).
 int64_t params_heartbeat_ns(const struct params *params, int64_t lease_ns);
 
-// The same under voting, where the leader needs time to connect to the witness (rule U3).
+// The leader's heartbeat interval under voting, which leaves it time to connect to the witness
+// (rule U3).
 int64_t params_voting_heartbeat_ns(const struct params *params, int64_t lease_ns);
 
 // The following functions give upper bounds on the failover time, assuming that no packet is lost
-// or exceeds the maximum latency. The simulator checks its runs against these bounds.
+// or takes longer than a gap. The simulator checks its runs against these bounds.
 
 // The longest time from the start of one turn to the start of the next, with latencies of at most
 // `latency_ns` (invariant I2).
 int64_t failover_bound_turn_ns(const struct params *params, int64_t latency_ns);
 
-// The longest time from the death of the turn holder until the next one leads, if the other nodes
-// are notified of the death at once (invariant I15).
+// The longest time from the death of the turn holder until another node holds the turn, if the
+// other nodes are notified of the death at once (invariant I15).
 int64_t failover_bound_notified_turn_ns(const struct params *params);
 
 // These functions return the longest failover time of the steady leader (invariant I19).

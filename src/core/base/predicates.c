@@ -23,9 +23,9 @@ struct value stored_value(const struct stored_value *value)
 
 struct value head_value(const struct engine *e)
 {
-    bool leads =
+    bool is_head_ready =
         head_is_me(e) ? is_ready(e) : nodes_get(&e->nodes, e->turn.ring.ids[0])->ready != READY_NO;
-    return leads ? stored_value(&e->turn.head.value) : VALUE_NULL;
+    return is_head_ready ? stored_value(&e->turn.head.value) : VALUE_NULL;
 }
 
 struct value offered_value(const struct engine *e)
@@ -166,8 +166,8 @@ uint64_t message_content_hash(const struct message *m)
     return hash;
 }
 
-// A status message without a process id (nonce) comes from a Python peer. Its sender name is
-// unreliable, because those peers forward parameters under the original sender's name.
+// A `vers` without a nonce comes from a Python node. Its sender's name is unreliable, because
+// Python nodes repeat parameters under the original sender's name.
 bool is_python_params(const struct message *m)
 {
     return m->type == MESSAGE_VERS && m->nonce == 0;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Tie-breaking values and their ordering. If two nodes announce a turn as leader at the same time,
-// the one with the higher value wins (rule P1).
+// The nodes' values and their order. A value breaks ties: if two beacons collide and are otherwise
+// of equal rank, the one with the higher value wins (rule P1).
 #ifndef CORE_BASE_VALUE_H
 #define CORE_BASE_VALUE_H
 
@@ -23,7 +23,7 @@ struct value {
 
 #define VALUE_NULL ((struct value){NULL, 0})
 
-bool value_is_null(struct value value); // a node with a null value cannot lead
+bool value_is_null(struct value value); // a node with a null value is not ready
 
 // A total order; returns <0, 0 or >0 (rule P1). null < false < true < numbers < byte strings < text
 // < arrays. Numbers compare by numeric value whatever their encoding, arrays element by element.

@@ -29,7 +29,7 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
     m->lease.voters = voters_hash(e);
     m->lease.passive = CORE_HAS_LEASE && nodes_get(&e->nodes, SELF)->work == WORK_NONE;
     m->lease.work = nodes_get(&e->nodes, SELF)->work == WORK_REQUESTED;
-    // Tell the peers how much of this node's announced downtime is left (rule S5).
+    // Send the remaining time of this node's planned absence (rule S5).
     int64_t away_ns = later(nodes_get(&e->nodes, SELF)->back_by_ns, e->now_ns) - e->now_ns;
     m->away_s = (uint32_t)((away_ns + NS_PER_S - 1) / NS_PER_S);
 #endif
@@ -117,10 +117,9 @@ void vers_introduce_soon(struct engine *e)
     }
 }
 
-// Schedules a status message so that a newly joined node learns of this node (rule M1). To avoid a
-// burst of replies, the message normally waits until this node next becomes leader. It is sent
-// sooner only if this node has just joined too, or cannot lead although the ring or its heartbeats
-// (rule H5) would make the newcomer expect that.
+// To avoid a burst of responses, the `vers` normally waits for this node's next beacon or `hist`
+// (rule M1). It is sent sooner only if this node is listening too, or is not ready although the
+// ring or its heartbeats (rule H5) would make the newcomer expect it to take turns.
 void vers_introduce_to_newcomer(struct engine *e)
 {
     bool listens = e->join.phase == PHASE_LISTENING && e->join.listen_end_ns != NEVER;
@@ -170,8 +169,8 @@ void vers_introduce_if_unlisted(struct engine *e)
 
 void vers_introduce_to_lone_head(struct engine *e)
 {
-    bool is_in_order = e->schedule.expected == SELF || ring_find(&e->turn.ring, SELF) >= 0;
-    if (is_in_order && is_ready(e) && e->join.phase == PHASE_RUNNING) {
+    bool is_in_schedule = e->schedule.expected == SELF || ring_find(&e->turn.ring, SELF) >= 0;
+    if (is_in_schedule && is_ready(e) && e->join.phase == PHASE_RUNNING) {
         vers_introduce_soon(e);
     }
 }
