@@ -30,8 +30,8 @@ install_packages() {
     dpkg --add-architecture "$architecture"
     sed -n 's/^deb /deb-src /p' /etc/apt/sources.list >/etc/apt/sources.list.d/sources.list
     apt-get -q update --error-on=any
-    DEBIAN_FRONTEND=noninteractive apt-get -q -y --no-install-recommends install autoconf automake cmake dpkg-dev gcc libtool make \
-        "$compiler" "pkgconf:$architecture" "${packaged[@]/%/:$architecture}"
+    DEBIAN_FRONTEND=noninteractive apt-get -q -y --no-remove --no-install-recommends install autoconf automake cmake dpkg-dev gcc \
+        libtool make "$compiler" "pkgconf:$architecture" "${packaged[@]/%/:$architecture}"
 }
 
 # --- The libraries ---

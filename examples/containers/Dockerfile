@@ -6,14 +6,14 @@ ARG BASE=debian:12-slim
 FROM $BASE AS build
 WORKDIR /src/actord
 COPY debian debian
-RUN apt-get update && apt-get install -y --no-install-recommends dpkg-dev \
-    && apt-get build-dep -y --no-install-recommends ./
+RUN apt-get update && apt-get install -y --no-remove --no-install-recommends dpkg-dev \
+    && apt-get build-dep -y --no-remove --no-install-recommends ./
 COPY . .
 RUN dpkg-buildpackage -us -uc -b
 
 FROM $BASE
 COPY --from=build /src/actord_*.deb /tmp/
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/actord_*.deb ca-certificates \
+RUN apt-get update && apt-get install -y --no-remove --no-install-recommends /tmp/actord_*.deb ca-certificates \
     && rm -r /tmp/actord_*.deb /var/lib/apt/lists/* && apt-get clean \
     && install -d -o nobody -g nogroup /run/actord /var/lib/actord
 # The state directory keeps the epoch and `actorctl disable`. Other containers reach the agent through /run/actord.
