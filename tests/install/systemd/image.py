@@ -69,7 +69,7 @@ def minimal_system(keep: pathlib.Path) -> pathlib.Path:
     root = keep / suite
     if not root.exists():
         shell(
-            """mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
+            """mirror=$(build-aux/mirror.sh)
             rm -rf --one-file-system "$2.new"
             mkdir -p "$2.new"
             unshare --mount debootstrap --variant=minbase "$1" "$2.new" "$mirror"
