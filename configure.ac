@@ -4,6 +4,7 @@ AC_PREREQ([2.71])
 AC_INIT([asyncactor], [0.11.0])
 AC_CONFIG_SRCDIR([include/asyncactor/actor.h])
 AC_CONFIG_AUX_DIR([build-aux])
+AC_CONFIG_MACRO_DIRS([build-aux])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects -Wall])
 AM_SILENT_RULES([yes])
 
@@ -22,10 +23,18 @@ AC_CHECK_HEADER([sys/queue.h], [],
 AC_ARG_VAR([EMULATOR], [runs the programs of a cross build, which otherwise lacks two manual pages])
 AM_CONDITIONAL([CAN_RUN_PROGRAMS], [test "x$cross_compiling" != xyes || test -n "$EMULATOR"])
 
-# ACTOR_LIBRARY(VARIABLE, MODULE, DEBIAN-PACKAGE, WAY-OUT)
+bootstrap_hint="./bootstrap --no-build installs or lists all that is needed."
+
+# ACTOR_LIBRARY(VARIABLE, MODULE >= VERSION, DEBIAN-PACKAGE, WAY-OUT)
 AC_DEFUN([ACTOR_LIBRARY],
-    [PKG_CHECK_MODULES([$1], [$2], [],
-        [AC_MSG_ERROR([$2 is missing: install the Debian package $3$4.])])])
+    [PKG_CHECK_MODULES([$1], [$2], [], [
+        AS_IF([test -z "$PKG_CONFIG"], [AC_MSG_ERROR([pkg-config is missing. $bootstrap_hint])])
+        wanted="$2"
+        module=${wanted%% *}
+        AS_IF([$PKG_CONFIG --exists "$module"],
+            [found=$($PKG_CONFIG --modversion "$module")
+            AC_MSG_ERROR([$module $found is too old: install $2, which Debian 12 has$4.])],
+            [AC_MSG_ERROR([$2 is missing: install the Debian package $3$4. $bootstrap_hint])])])])
 
 # The optional parts. An explicit --enable-PART or --with-sim overrides --enable-core-only.
 AC_ARG_ENABLE([core-only],
@@ -62,7 +71,7 @@ AC_ARG_WITH([mqtt],
     [AS_HELP_STRING([--without-mqtt], [leave out the MQTT transport (Paho MQTT C)])],
     [], [with_mqtt=yes])
 AS_IF([test "x$with_mqtt" != xno], [
-    missing="Paho MQTT C is missing: install the Debian package libpaho-mqtt-dev, or leave the MQTT transport out with --without-mqtt."
+    missing="Paho MQTT C is missing: install the Debian package libpaho-mqtt-dev, or leave the MQTT transport out with --without-mqtt. $bootstrap_hint"
     AC_CHECK_HEADER([MQTTAsync.h], [], [AC_MSG_ERROR([$missing])])
     save_LIBS=$LIBS
     AC_SEARCH_LIBS([MQTTAsync_createWithOptions], [paho-mqtt3as],
