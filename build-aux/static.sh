@@ -128,6 +128,7 @@ $(awk '{ printf "    %-20s %s\n", $1, $2 }' "$work/libraries")
 
 Some of them, such as glibc, libmicrohttpd and libmnl, are under the LGPL, so you may link the programs with your own
 versions. The source of the programs is asyncactor-$version.tar.gz, of the same release as this archive.
+Whoever passes this archive on must also offer the sources of these libraries.
 
 To build both files again, run "sudo ./release static-$architecture" in a clone on an x86-64 Debian host. To change a
 library, run "build-aux/static.sh $architecture ." in the source, as root in a disposable Debian 13. Then edit the library

@@ -59,7 +59,7 @@ class Engine:
         return done.stdout.strip()
 
     def has_standby(self) -> bool:
-        return self.run("docker exec poller actorctl -s /tmp/actord.sock check >&2 && echo yes || true") == "yes"
+        return self.run("docker exec poller actorctl -s /dev/shm/actord.sock check >&2 && echo yes || true") == "yes"
 
 
 class Pair:
@@ -74,6 +74,7 @@ class Pair:
         self.log.touch()
         self.log.chmod(0o666)
         archive.make_busybox_root(world.dir / "image")
+        (world.dir / "image/tmp").rmdir()  # as in an image that is built FROM scratch
         program = world.dir / "image/app/poller"
         subprocess.run(["install", "-D", "/dev/stdin", program], input=POLLER.encode(), check=True)
 
