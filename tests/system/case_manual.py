@@ -63,6 +63,19 @@ def manual_cron_finds_the_programs(world: World) -> None:
 
 
 @case(seconds=1)
+def manual_recipes_restart_the_agent(world: World) -> None:
+    """A block that enables the agent also restarts it, since `enable --now` leaves a running one on its old file."""
+    del world
+    errors = [
+        f"{block.page.relative_to(ROOT)}:{block.line}: the block does not restart the agent"
+        for block in manual.all_blocks()
+        if re.search(r"systemctl .*enable .*actord$", block.text, re.MULTILINE)
+        and "systemctl restart actord\n" not in block.text
+    ]
+    check(not errors, "\n".join(errors))
+
+
+@case(seconds=1)
 def manual_commands_exist(world: World) -> None:
     """Commands in running text name only existing options, subcommands, stages and scripts."""
     del world

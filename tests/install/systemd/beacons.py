@@ -1,13 +1,18 @@
 # SPDX-License-Identifier: MIT
-"""The steps of the part `beacons`: doc/beacons.md, with two members and a broker."""
+"""The steps of the part `beacons`: doc/beacons.md, README.md and doc/serf.md, with two members and a broker. Each
+recipe finds the agents of the one before it running."""
 
 import json
 from collections.abc import Callable
 
 import manual
+from clock import check
+from fleet import start_in_background
 from guest import wait
 from services import Pair
 from tutorial import LISTENER
+
+PACKAGES = "gcc, libc6-dev, serf"
 
 
 def await_change(pair: Pair, script: str, *expected: str) -> None:
@@ -58,12 +63,41 @@ def minimal(pair: Pair) -> None:
 
 
 def readme(pair: Pair) -> None:
-    """README.md, typed literally: the subscriber sees an agent start and stop"""
-    pair.everywhere("systemctl disable --now actord; rm -r /etc/actord/actord.conf /var/lib/actord")
-    pair.guests[0].run(manual.block("readme-start"))
-    await_members(pair, 1)
-    await_change(pair, manual.block("readme-start"), "join")
+    """README.md, typed literally: the agents serve the page, and the subscriber sees one stop and start"""
+    pair.everywhere(manual.block("readme-start"))
+    pair.everywhere("curl -fsS http://127.0.0.1:8080/")
+    await_members(pair, 2)
     await_change(pair, "systemctl stop actord", "leave")
+    await_change(pair, manual.block("readme-start"), "join")
 
 
-STEPS: tuple[Callable[[Pair], None], ...] = (start_and_subscribe, minimal, readme)
+def serf(pair: Pair) -> None:
+    """doc/serf.md, typed literally after the README: the program gets each join and leave over Serf"""
+    first, second = pair.guests
+    key = first.run("serf keygen")
+    for guest in pair.guests:
+        pair.everywhere(f"echo {guest.host.address} {guest.name} >>/etc/hosts")
+    names = f"{first.name} {second.name}"
+    pair.everywhere(manual.block("serf-config").replace("host1 host2", names).replace("KEY", key))
+    wait("both hosts in Serf", 60, lambda: first.succeeds(f"serf members -status alive | grep {second.name}"))
+    pair.everywhere(manual.block("serf-agent"))
+
+    first.run("apt-get install -y /shared/libasyncactor*.deb")
+    first.write("/root/sensor.c", manual.blocks("readme-member")[0])
+    start_in_background(first, "program", manual.block("serf-leader"))
+
+    def callbacks(name: str) -> list[str]:
+        lines = (first.shared / "program").read_text().splitlines()
+        return [line.split(":")[0] for line in lines if line in (f"join: {name}", f"leave: {name}")]
+
+    wait("the program's joins", 60, lambda: callbacks(first.name) and callbacks(second.name))
+    wait("the program's lead", 60, lambda: "leader: me" in (first.shared / "program").read_text())
+    expected = ["join"]
+    for script, event in 2 * [("systemctl stop actord", "leave"), ("systemctl start actord", "join")]:
+        await_change(pair, script, event)
+        expected.append(event)
+        wait(f"the program's {event}", 30, lambda: len(callbacks(second.name)) >= len(expected))
+        check(callbacks(second.name) == expected, f"the program has got {callbacks(second.name)}")
+
+
+STEPS: tuple[Callable[[Pair], None], ...] = (start_and_subscribe, minimal, readme, serf)

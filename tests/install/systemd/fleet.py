@@ -62,7 +62,7 @@ def has_alert(pair: Pair) -> bool:
 
 
 def set_up(pair: Pair) -> None:
-    """doc/fleet.md, typed literally: two agents publish the joins of a unit, a C program and a script"""
+    """doc/fleet.md, typed after the README: two agents publish the joins of a unit, a C program and a script"""
     device = pair.witness
     device.write("/etc/mosquitto/conf.d/trial.conf", LISTENER)
     device.write("/etc/nginx/conf.d/webhook.conf", WEBHOOK)
@@ -70,6 +70,7 @@ def set_up(pair: Pair) -> None:
     for guest in (*pair.guests, device):
         guest.run("printf '192.0.2.%s %s\\n' 1 agent1 2 agent2 3 broker.example 3 alerts.example >>/etc/hosts")
         guest.run(f"apt-get install -y {pair.package} /shared/libasyncactor*.deb")
+        guest.run(manual.block("readme-start"))
     # One Alertmanager needs no cluster, and so no address to advertise.
     device.write("/etc/default/prometheus-alertmanager", "ARGS=--cluster.listen-address=")
     device.run("systemctl reset-failed")

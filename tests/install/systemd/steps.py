@@ -8,7 +8,7 @@
   services  runs a `service` section with nginx through faults, upgrades and reboots
   database  runs PostgreSQL on a Filesystem resource through a hand-over, reloads, an upgrade and a reboot
   notification  delivers an incident by webhook and mail, after an outage of the servers and a power cut
-  beacons   types the beacons of README.md, and doc/beacons.md
+  beacons   types doc/beacons.md, the agents of README.md and doc/serf.md, one after another on the same hosts
   line      runs the line of doc/election.md as a user's unit, through a stop, a crash, a reboot and a bad deployment
   static    types the installation of the static files and their unit; without RELEASE, it builds the last commit
   fleet     types doc/fleet.md and doc/production.md: two agents, three kinds of station, a subscriber and the alerts
@@ -501,15 +501,16 @@ def prepare(keep: pathlib.Path, part: str, directory: pathlib.Path) -> tuple[pat
         packages = {version: image.released_package(keep, version) for version in versions}
         packages["new"] = image.current_package(keep)
         system = image.guest_system(keep, packages["new"])
-    elif part in ("services", "tutorial", "beacons", "line", "members"):
+    elif part in ("services", "tutorial", "line", "members"):
         packages = {"new": image.current_package(keep)}
         system = image.service_system(keep, packages["new"], directory / "shared" / "nginx")
     elif part == "notification":
         packages = {"new": image.current_package(keep)}
         system = image.extended_system(keep, packages["new"], part, "python3-aiosmtpd")
-    elif part == "fleet":
+    elif part in ("beacons", "fleet"):
         packages = {"new": image.current_package(keep)}
-        dependencies = f"{fleet.PACKAGES}, {image.library_dependencies(packages['new'])}"
+        needed = beacons.PACKAGES if part == "beacons" else fleet.PACKAGES
+        dependencies = f"{needed}, {image.library_dependencies(packages['new'])}"
         system = image.extended_system(keep, packages["new"], part, dependencies)
         for library in image.library_packages(packages["new"]):
             shutil.copy(library, directory / "shared")

@@ -27,11 +27,13 @@ def type_block(guest: Guest, commands: str, expected: str) -> None:
 
 
 def type_tutorial(pair: Pair) -> None:
-    """doc/failover/tutorial.md, typed literally, prints what the page shows"""
-    type_blocks(pair, manual.blocks("tutorial"), pair.package)
+    """doc/failover/tutorial.md, typed literally on hosts that run the README's agent, prints what the page shows"""
+    pair.witness.write("/etc/mosquitto/conf.d/lan.conf", LISTENER)
+    pair.witness.run("systemctl restart mosquitto")
+    type_blocks(pair, manual.blocks("tutorial"), pair.package, after_install=manual.block("readme-start"))
 
 
-def type_blocks(pair: Pair, blocks: list[str], package: str) -> None:
+def type_blocks(pair: Pair, blocks: list[str], package: str, after_install: str = "") -> None:
     first, second = pair.guests
     pair.witness.write("/etc/nginx/conf.d/alerts.conf", WEBHOOK)
     pair.witness.run("systemctl reload nginx")
@@ -44,6 +46,8 @@ def type_blocks(pair: Pair, blocks: list[str], package: str) -> None:
             continue
         for guest in places[block.splitlines()[0]]:
             type_block(guest, block, "" if following.startswith("# on ") else following)
+        if "apt-get install" in block:
+            pair.everywhere(after_install)
         if "scp " in block:
             second.run("mv /shared/group.key /etc/actord")
     pair.witness.run("grep 'POST /actord' /var/log/nginx/access.log")
