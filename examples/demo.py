@@ -18,6 +18,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import textwrap
 import threading
 import time
 
@@ -42,8 +43,21 @@ def clock():
 START = clock()
 
 
+def print_wrapped(label, text):
+    """Fits the text's first line into 80 columns, beside the label. Further lines, such as a file, stay as they are."""
+    first, *rest = text.split("\n")
+    lines = textwrap.wrap(first, 80, initial_indent=label, subsequent_indent=" " * len(label),
+                          break_long_words=False, break_on_hyphens=False)
+    print(*lines, *rest, sep="\n", flush=True)
+
+
 def say(text, at=None):
-    print(f"{(at or clock()) - START:6.2f} s  {text}", flush=True)
+    print_wrapped(f"{(at or clock()) - START:6.2f} s  ", text)
+
+
+def announce(text):
+    print()
+    print_wrapped("== ", text)
 
 
 class Agent:

@@ -17,7 +17,7 @@ from collections.abc import Callable
 
 sys.dont_write_bytecode = True
 
-from demo import ACTORD, NAMES, Failed, answers, await_server, clock, find, free_port, say, serve
+from demo import ACTORD, NAMES, Failed, announce, answers, await_server, clock, find, free_port, say, serve
 
 ACTORCTL = ACTORD.with_name("actorctl")
 PROGRAM = ACTORD.parent / "examples/member/member"
@@ -173,10 +173,6 @@ class Site:
         self.expected = {(event, name) for name in names}
         self.wait(f"the {event} of {', '.join(names)}", lambda: not self.expected)
         self.await_turn()
-
-
-def announce(text: str) -> None:
-    print(f"\n== {text}", flush=True)
 
 
 def run(site: Site) -> None:

@@ -20,7 +20,7 @@ from collections.abc import Callable
 
 sys.dont_write_bytecode = True
 
-from demo import ACTORD, Failed, broker, clock, free_port, say, serve
+from demo import ACTORD, Failed, announce, broker, clock, free_port, say, serve
 
 SITES = ("north", "east", "south", "west", "harbour", "hill", "mill", "quarry")
 FAILING_SITE = "south"
@@ -33,7 +33,10 @@ CONFIG = """transport = "{url}"
 topics = members
 group field {{
     stations = true
-    on {{ event = alert  exec = {{ tee, -a, "{alerts}" }} }}
+    on {{
+        event = alert
+        exec = {{ tee, -a, "{alerts}" }}
+    }}
     # Shorter than the defaults, for the demo:
     leave-after = 2  alert-wait = 3  alert-interval = 5
 }}
@@ -141,10 +144,6 @@ def count_online(page: str) -> int:
     return 0
 
 
-def announce(text: str) -> None:
-    print(f"\n== {text}", flush=True)
-
-
 def run(fleet: Fleet) -> None:
     announce(f"Two agents start with this file:\n\n{fleet.config.read_text()}")
     page = fleet.start_agent("agent1")
@@ -152,7 +151,8 @@ def run(fleet: Fleet) -> None:
     for site in SITES:
         fleet.switch_on(site)
     fleet.wait("all stations online", lambda: count_online(page) == len(fleet.stations))
-    say(f"{len(fleet.stations)} stations at {len(SITES)} sites report every {REPORT_S} s. The page is at {page}")
+    say(f"{len(fleet.stations)} stations at {len(SITES)} sites report every {REPORT_S} s.")
+    say(f"The page is at {page}")
     fleet.await_alert(0)
 
     announce(f"The site {FAILING_SITE} loses power. Expect one alert, when its reports are overdue.")

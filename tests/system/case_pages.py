@@ -209,6 +209,7 @@ def demo_beacons(world: World) -> None:
     changes = re.findall(r" topic +(\w+ \w+)", done.stdout)
     check(done.returncode == 0 and changes[3:] == ["join delta", "leave gamma", "leave beta", "join beta"],
           done.stdout + done.stderr)
+    check(max(map(len, done.stdout.splitlines())) <= 80, f"a line exceeds 80 columns:\n{done.stdout}")
     before, _, after = done.stdout.partition("which has kept the job, is killed")
     jobs = [re.findall(r" s  job +(\w+) on", part) for part in (before, after)]
     check(jobs == [["started"], ["stopped", "started"]], done.stdout)

@@ -214,6 +214,8 @@ def demo_fleet(world: World) -> None:
     command = ["timeout", str(deadline(60)), sys.executable, ROOT / "examples/demo_fleet.py"]
     done = subprocess.run(command, stdin=subprocess.DEVNULL, text=True, capture_output=True, check=False)
     check(done.returncode == 0 and "The page is at http://127.0.0.1:" in done.stdout, done.stdout + done.stderr)
-    alerts = re.findall(r" s  alert +(.*)", done.stdout.partition("loses power")[2])
+    check(max(map(len, done.stdout.splitlines())) <= 80, f"a line exceeds 80 columns:\n{done.stdout}")
+    unwrapped = re.sub(r"\n {10}", " ", done.stdout)
+    alerts = re.findall(r" s  alert +(.*)", unwrapped.partition("loses power")[2])
     check(len(alerts) == 2 and alerts[0] == manual.block("readme-message").strip(), done.stdout)
     check(alerts[1].startswith("field: all 202 are there. Back: all 25 with site=south after "), done.stdout)
