@@ -186,13 +186,13 @@ def modules_of_host_stay_unloaded(world: World) -> None:
 
 
 @case(seconds=1)
-def readme_installs_the_archive(world: World) -> None:
-    """The README names the part of ./release that has built this archive, and unpacks two programs that run."""
-    build, unpack = manual.block("readme-static").replace("amd64", archive.ARCHITECTURE).splitlines()
-    check(build == f"sudo ./release static-{archive.ARCHITECTURE}", build)
-    (world.dir / "build/release").mkdir(parents=True)
-    shutil.copy(archive.find(), world.dir / "build/release")
-    script = unpack.removeprefix("sudo ").replace("/usr/local/bin", ".") + "; ./actord --version; ./actorctl --version"
+def manual_installs_the_archive(world: World) -> None:
+    """doc/install.md names the part of ./release that has built this archive, and unpacks two programs that run."""
+    build = manual.block("install-static-build").replace("amd64", archive.ARCHITECTURE)
+    check(build == f"sudo ./release static-{archive.ARCHITECTURE}\n", build)
+    shutil.copy(archive.find(), world.dir)
+    unpack = manual.block("install-static").replace("amd64", archive.ARCHITECTURE)
+    script = unpack.replace("/usr/local/bin", ".") + "./actord --version; ./actorctl --version"
     subprocess.run(["sh", "-ec", script], cwd=world.dir, check=True, capture_output=True)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Types the commands of README.md, and "From source" of doc/install.md. The first line that fails ends the step."""
+"""Types the commands of README.md, and the builds of doc/install.md. The first line that fails ends the step."""
 
 import manual
 from clock import check
@@ -19,10 +19,13 @@ def build_and_test(guest: Guest) -> None:
 
 
 def install_from_source(guest: Guest) -> None:
-    """Reuses the build of build_and_test(), and runs a command under the installed agent."""
-    type_in_clone(guest, manual.block("install-source"))
-    guest.run("mkdir -p $XDG_RUNTIME_DIR; systemd-run --setenv=XDG_RUNTIME_DIR actord")
+    """Reuses the build of build_and_test(), runs a command under the installed agent, and goes on with the README."""
+    check(manual.block("install-source") == manual.block("readme-make"), "doc/install.md has other steps")
+    type_in_clone(guest, manual.block("readme-make"))
+    guest.run("mkdir -p $XDG_RUNTIME_DIR; systemd-run --unit=local --setenv=XDG_RUNTIME_DIR actord")
     check(guest.run("actorctl run -- echo leading").endswith("leading"), "the command has not run")
+    guest.run("systemctl stop local")
+    run_beacon_example(guest)
 
 
 def configure_and_install(guest: Guest) -> None:
@@ -35,7 +38,7 @@ def configure_and_install(guest: Guest) -> None:
 def install_packages(guest: Guest) -> None:
     """The same with the packages, which the guest builds for its own release."""
     guest.run("apt-get install -y --no-install-recommends git; cp -a /shared/actord .", BUILD_SECONDS)
-    type_in_clone(guest, manual.block("readme-package"))
+    type_in_clone(guest, manual.block("install-package"))
     run_beacon_example(guest)
 
 

@@ -437,7 +437,7 @@ def quick_start(site: Site) -> None:
 
 
 def from_source(site: Site) -> None:
-    """doc/install.md, typed literally: the installation from source"""
+    """README.md, typed literally: the installation from source, the service, the topic and the callbacks"""
     readme.install_from_source(site.guests[0])
 
 
@@ -447,7 +447,7 @@ def configure_and_make(site: Site) -> None:
 
 
 def own_packages(site: Site) -> None:
-    """README.md, typed literally: the Debian packages, and then the unit"""
+    """doc/install.md, typed literally: the Debian packages, and then the unit"""
     readme.install_packages(site.guests[2])
 
 
