@@ -53,9 +53,19 @@ bool is_out_of_rotation(const struct node *node)
     return node->gone && !(CORE_HAS_LEASE && node->stays_in_rotation);
 }
 
+node_id head_id(const struct engine *e)
+{
+    return e->turn.ring.ids[0];
+}
+
 bool head_is_me(const struct engine *e)
 {
     return ring_at(&e->turn.ring, 0) == SELF;
+}
+
+bool is_python_node(const struct engine *e, node_id id)
+{
+    return !nodes_get(&e->nodes, id)->is_actord;
 }
 
 bool holds_turn(const struct engine *e)

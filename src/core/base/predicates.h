@@ -25,7 +25,13 @@ bool is_python_params(const struct message *m);
 // because its lease or the questions to it timed out keeps its turns (rules L1, H6).
 bool is_out_of_rotation(const struct node *node);
 
+// Returns the head: the sender of the current turn's beacon. The ring must not be empty.
+node_id head_id(const struct engine *e);
+
 bool head_is_me(const struct engine *e);
+
+// Whether the node counts as a Python node, because it has not shown that it runs actord (rule X1).
+bool is_python_node(const struct engine *e, node_id id);
 
 // How many nodes use the current parameters (rule V1).
 enum params_usage current_params_usage(const struct engine *e);

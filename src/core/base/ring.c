@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: MIT
+// Decides how a beacon changes the ring (rule F1). On the ring [a c b], b has waited longest:
+//
+//   b sends, as scheduled      [b a c]
+//   c sends, as b is silent    [c a]       b drops out
+//   the outsider x sends       [x a c b]   on a full ring, b would drop out
 #include "ring.h"
 
 #include <string.h>
@@ -21,18 +26,21 @@ int ring_find(const struct ring *ring, node_id id)
 void ring_move_to_front(struct ring *ring, node_id id, uint32_t size)
 {
     int found = ring_find(ring, id);
-    uint32_t position = found < 0 ? ring->count : (uint32_t)found;
-    bool was_last = position + 1 >= ring->count;
+    uint32_t position = (uint32_t)found;
+    if (found < 0) {
+        // A new node starts from the end. If the array is full, it replaces the oldest entry.
+        if (ring->count < RING_MAX) {
+            ring->count++;
+        }
+        position = ring->count - 1;
+    }
 
-    if (found < 0 && ring->count < RING_MAX) {
-        ring->count++;
-    }
-    if (position >= RING_MAX) {
-        position = RING_MAX - 1;
-    }
     memmove(ring->ids + 1, ring->ids, position * sizeof *ring->ids);
     ring->ids[0] = id;
-    if (found >= 0 && !was_last) {
+
+    // The last node was due before the sender, and stayed silent. This is how dead nodes drop out.
+    bool has_overtaken_last = position + 1 < ring->count;
+    if (has_overtaken_last) {
         ring->count--;
     }
     ring_truncate(ring, size);

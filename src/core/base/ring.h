@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The turn order ("ring"): the nodes that have led most recently, newest first. The first node (the
-// "head") is the current leader.
+// The ring: a node's list of the latest senders of beacons, newest first. Its first entry, the
+// head, has the current turn. A beacon carries the start of its sender's ring as the history.
 #ifndef CORE_BASE_RING_H
 #define CORE_BASE_RING_H
 
@@ -18,14 +18,14 @@ node_id ring_at(const struct ring *ring, uint32_t position);
 // Returns the position of a node, or -1.
 int ring_find(const struct ring *ring, node_id id);
 
-// Moves a new leader to the front of the list of recent leaders, which holds at most `size` nodes.
-// If the leader was listed ahead of the last entry, that entry has missed its turn and is dropped,
-// so that dead nodes age out (rule F1).
+// Makes the sender of a beacon the head of a ring of at most `size` nodes. If the sender was on the
+// ring but not last, the last entry is dropped (rule F1).
 void ring_move_to_front(struct ring *ring, node_id id, uint32_t size);
 
 // Appends the nodes of `from` that are not yet in `ring`, in order, up to `size` nodes.
 void ring_fill(struct ring *ring, const struct ring *from, uint32_t size);
 
+// Drops the oldest entries, so that at most `size` remain.
 void ring_truncate(struct ring *ring, uint32_t size);
 
 #endif
