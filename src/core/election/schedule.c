@@ -1,171 +1,197 @@
 // SPDX-License-Identifier: MIT
+// Decides the order in which the nodes may send the next beacon (rules D1, E1). Nobody assigns that
+// order: each node computes it from the beacons that all have received.
+//
+// The schedule is the ring from its end, without the head. A ready node that is not on the ring is
+// an outsider. In some slots one outsider is "expected" to enter the ring, and goes first. With
+// `nodes` = 3 and the outsiders x and y, just after a has entered:
+//
+//   ring      schedule   sender
+//   [a c b]   b c        b         the ring is full, so it stays closed for three turns
+//   [b a c]   c a        c
+//   [c b a]   a b        a
+//   [a c b]   x b c      x         x is expected, and its entry pushes b out
+//   [x a c]   c a        c         three turns later, y or b is expected
+//
+// slot_times.c turns a position in the schedule into a time.
 #include "schedule.h"
 
 #include "core/base/predicates.h"
 #include "slot_times.h"
 
-// Peers that run the Python implementation normally start to lead at random times (rule X1). If one
-// has not led for this many full rounds of all leaders, it is scheduled like any other node.
-enum { PYTHON_WAITS_RINGS = 4 };
+// A Python node enters the ring at random (rule X1). It is expected like any other outsider only
+// when it has sent no beacon for this many rounds of a full ring.
+enum { PYTHON_WAIT_ROUNDS = 4 };
 
-// The first ORDER_POSITIONS candidates for the next turn each have their own time to announce it.
-// All later candidates send at about the same time.
-enum { ORDER_POSITIONS = 5 };
+// If the ring may be dead, this many outsiders get a position behind it (rules D1, H2).
+enum { RESERVE_OUTSIDERS = 4 };
 
 void schedule_init(struct engine *e)
 {
     e->schedule.expected = NODE_ABSENT;
 }
 
+// --- The state of the ring -----------------------------------------------------------------------
+
 bool schedule_is_eligible(const struct engine *e, node_id id)
 {
+    if (id == SELF) {
+        return is_ready(e);
+    }
     const struct node *node = nodes_get(&e->nodes, id);
-    return id == SELF
-               ? is_ready(e)
-               : node->ready != READY_NO && !is_out_of_rotation(node) && node->one_way_ns == 0;
+    return node->ready != READY_NO && !is_out_of_rotation(node) && node->one_way_ns == 0;
 }
 
-static bool ring_has_leader(const struct engine *e)
+// Counts the eligible nodes on the ring, from position `first` on.
+static int count_eligible(const struct engine *e, uint32_t first)
+{
+    int count = 0;
+    for (uint32_t i = first; i < e->turn.ring.count; i++) {
+        if (schedule_is_eligible(e, e->turn.ring.ids[i])) {
+            count++;
+        }
+    }
+    return count;
+}
+
+static bool ring_has_eligible(const struct engine *e)
+{
+    return count_eligible(e, 0) > 0;
+}
+
+// Whether the ring can go on without outsiders: its head and one more node are eligible. A node
+// that is not ready becomes the head only when all others have failed to send.
+static bool ring_is_alive(const struct engine *e)
+{
+    return schedule_is_eligible(e, head_id(e)) && count_eligible(e, 1) > 0;
+}
+
+// Whether outsiders must wait for room. They need not if no node on the ring can hold a turn.
+static bool ring_is_full(const struct engine *e)
+{
+    return e->turn.ring.count >= (uint32_t)params_ring_size(&e->params) && ring_has_eligible(e);
+}
+
+// Whether a Python node is on the ring or expected to enter it.
+static bool has_python_node(const struct engine *e)
 {
     for (uint32_t i = 0; i < e->turn.ring.count; i++) {
-        if (schedule_is_eligible(e, e->turn.ring.ids[i])) {
+        if (is_python_node(e, e->turn.ring.ids[i])) {
             return true;
         }
     }
-    return false;
+    return e->schedule.expected != NODE_ABSENT && is_python_node(e, e->schedule.expected);
 }
 
-// Whether the leader rotation has no room for another node. There is always room if none of its
-// nodes can lead.
-static bool ring_is_full(const struct engine *e)
-{
-    return e->turn.ring.count >= (uint32_t)params_ring_size(&e->params) && ring_has_leader(e);
-}
+// --- Which outsider enters the ring next (rule E1) -----------------------------------------------
 
-static bool is_candidate(const struct engine *e, node_id id)
+// Whether the node is an outsider that may be expected in this slot.
+static bool may_enter(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
-    if (node->known_slot >= e->turn.slot || !schedule_is_eligible(e, id) ||
-        ring_find(&e->turn.ring, id) >= 0) {
+
+    if (!schedule_is_eligible(e, id) || ring_find(&e->turn.ring, id) >= 0) {
+        return false;
+    }
+    // All nodes must choose alike, and some may not know a node that has joined in this slot.
+    if (node->known_slot >= e->turn.slot) {
         return false;
     }
     if (id == SELF) {
         return true;
     }
+    // Waiting for a dead node delays the turn. A node may be dead if only others have named it, or
+    // if it has missed its turns.
     if (!node->heard || node->missed >= MISSES_MAX) {
         return false;
     }
-    uint64_t ring_size = (uint64_t)params_ring_size(&e->params);
-    return node->is_actord || e->turn.slot - node->sent_slot > PYTHON_WAITS_RINGS * ring_size;
+    if (node->is_actord) {
+        return true;
+    }
+    uint64_t python_wait = PYTHON_WAIT_ROUNDS * (uint64_t)params_ring_size(&e->params);
+    return e->turn.slot - node->sent_slot > python_wait;
 }
 
-// Chooses the next node that joins the leader rotation (rule E1). The search goes through the nodes
-// in (hash, name) order, wrapping around. It starts after the node that joined last, and skips the
-// first `skip` candidates.
-static node_id candidate_after_entry(const struct engine *e, uint64_t skip)
+// The outsiders form a circle, sorted by (hash, name), which is the same on all nodes. This
+// function starts behind the node that entered last, passes `skip` outsiders, and returns the next
+// one. It returns NODE_ABSENT if there are no outsiders.
+static node_id outsider_after_entry(const struct engine *e, uint64_t skip)
 {
     uint32_t count = e->nodes.count;
     uint32_t start = nodes_sorted_position(&e->nodes, e->schedule.entry.who);
-    uint64_t found = 0;
+    uint64_t passed = 0;
+
     for (uint32_t step = 1; step <= count; step++) {
         node_id id = e->nodes.order[(start + step) % count];
-        if (is_candidate(e, id) && found++ == skip) {
+        if (!may_enter(e, id)) {
+            continue;
+        }
+        if (passed == skip) {
             return id;
         }
+        passed++;
     }
-    return found > 0 ? candidate_after_entry(e, skip % found) : NODE_ABSENT;
+    if (passed == 0) {
+        return NODE_ABSENT;
+    }
+    return outsider_after_entry(e, skip % passed); // `skip` goes around the circle
 }
 
-static bool is_only_candidate(const struct engine *e, node_id id)
+static bool is_only_outsider(const struct engine *e)
 {
     for (uint32_t i = 0; i < e->nodes.count; i++) {
-        node_id other = e->nodes.order[i];
-        if (other != id && is_candidate(e, other)) {
+        node_id id = e->nodes.order[i];
+        if (id != SELF && may_enter(e, id)) {
             return false;
         }
     }
     return true;
 }
 
-static bool python_in_order(const struct engine *e)
+// Whether this node, which is expected, enters only at random, as a Python node does (rule X1).
+static bool enters_at_random(const struct engine *e)
 {
-    for (uint32_t i = 0; i < e->turn.ring.count; i++) {
-        if (!nodes_get(&e->nodes, e->turn.ring.ids[i])->is_actord) {
-            return true;
-        }
-    }
-    return e->schedule.expected != NODE_ABSENT &&
-           !nodes_get(&e->nodes, e->schedule.expected)->is_actord;
+    return ring_is_full(e) && has_python_node(e) && is_only_outsider(e);
 }
 
-// Decides at random whether this node now joins the nodes that take turns as leader, as the Python
-// implementation does (rule X1). In terms of the group's parameters, the probability is 1 /
-// (n_hosts - nodes); with `force_in`, it rises with every turn that this node has waited.
+// Draws whether this node enters now. The probability is 1 / (`n_hosts` - `nodes`). With
+// `force_in`, it rises with every slot since this node's last beacon.
 static bool wins_random_entry(const struct engine *e)
 {
-    int32_t candidates = e->params.n_hosts - params_ring_size(&e->params);
-    if (candidates <= 1) {
+    int32_t outsiders = e->params.n_hosts - params_ring_size(&e->params);
+    if (outsiders <= 1) {
         return true;
     }
     uint64_t tickets = 1;
     if (e->params.force_in) {
         tickets += e->turn.slot - nodes_get(&e->nodes, SELF)->sent_slot;
     }
-    return e->config.get_random(e->config.random_context) % (uint32_t)candidates < tickets;
+    return e->config.get_random(e->config.random_context) % (uint32_t)outsiders < tickets;
 }
 
-// Returns for how many turns a new node has been allowed to join the ring. If their number is at
-// its limit, one node may join per full round, and the result is negative until the round is over.
+// Returns for how many turns the ring has been open to an outsider, without one entering. After an
+// entry, a full ring is closed for one round, and the result is negative.
 static int64_t turns_open(const struct engine *e)
 {
     int64_t turns = (int64_t)e->schedule.entry.turns_since;
-    return ring_is_full(e) ? turns - params_ring_size(&e->params) : turns;
+    if (ring_is_full(e)) {
+        turns -= params_ring_size(&e->params);
+    }
+    return turns;
 }
 
-static node_id find_expected(struct engine *e)
+// Returns the expected outsider, or NODE_ABSENT. Each turn without an entry moves the choice one
+// outsider further, so that a dead one does not block the others.
+static node_id find_expected(const struct engine *e)
 {
     int64_t turns = turns_open(e);
-    bool full = ring_is_full(e);
-
-    e->schedule.lost_random_entry = false;
     if (turns < 0) {
         return NODE_ABSENT;
     }
-    node_id id = candidate_after_entry(e, (uint64_t)turns);
-    if (id == SELF && full && python_in_order(e) && is_only_candidate(e, SELF)) {
-        e->schedule.lost_random_entry = !wins_random_entry(e);
-    }
-    return id;
+    return outsider_after_entry(e, (uint64_t)turns);
 }
 
-void schedule_note_entry(struct engine *e, node_id id, bool was_on_ring)
-{
-    if (was_on_ring) {
-        e->schedule.entry.turns_since++;
-    } else {
-        e->schedule.entry = (struct ring_entry){id, 0, true};
-    }
-}
-
-void schedule_assume_entry(struct engine *e, node_id id)
-{
-    e->schedule.entry = e->schedule.previous_entry = (struct ring_entry){id, 0, false};
-}
-
-void schedule_save_entry(struct engine *e)
-{
-    e->schedule.previous_entry = e->schedule.entry;
-}
-
-void schedule_restore_entry(struct engine *e)
-{
-    e->schedule.entry = e->schedule.previous_entry;
-}
-
-void schedule_missed_turns(struct engine *e)
-{
-    e->schedule.is_certain = false;
-}
+// --- Messages ------------------------------------------------------------------------------------
 
 void schedule_note_message(struct engine *e, node_id id, bool is_new)
 {
@@ -186,109 +212,177 @@ void schedule_self_joined(struct engine *e, uint64_t slot)
     nodes_get(&e->nodes, SELF)->known_slot = slot;
 }
 
+// --- Turns ---------------------------------------------------------------------------------------
+
+void schedule_note_entry(struct engine *e, node_id id, bool was_on_ring)
+{
+    if (was_on_ring) {
+        e->schedule.entry.turns_since++;
+    } else {
+        e->schedule.entry = (struct ring_entry){.who = id, .is_observed = true};
+    }
+}
+
+void schedule_assume_entry(struct engine *e, node_id id)
+{
+    e->schedule.entry = (struct ring_entry){.who = id, .is_observed = false};
+    e->schedule.previous_entry = e->schedule.entry;
+}
+
+void schedule_save_entry(struct engine *e)
+{
+    e->schedule.previous_entry = e->schedule.entry;
+}
+
+void schedule_restore_entry(struct engine *e)
+{
+    e->schedule.entry = e->schedule.previous_entry;
+}
+
+void schedule_missed_turns(struct engine *e)
+{
+    e->schedule.is_certain = false;
+}
+
 void schedule_expect_nobody(struct engine *e)
 {
     e->schedule.expected = NODE_ABSENT;
 }
 
-// Skips an unresponsive node in the queue of nodes that wait to join the ring, by treating it as if
-// it had joined (rule E1). All nodes then agree on who is next.
-static void skip_silent(struct engine *e, node_id silent)
+// Whether the turn that has just begun shows that the expected outsider has missed its own.
+static bool expected_has_missed(const struct engine *e)
 {
-    bool entered_now = e->schedule.entry.turns_since == 0;
-    if (!entered_now) {
-        e->schedule.entry.who = silent;
-        e->schedule.entry.turns_since =
-            ring_is_full(e) ? (uint64_t)params_ring_size(&e->params) : 0;
+    if (e->schedule.expected == NODE_ABSENT || e->schedule.expected == head_id(e)) {
+        return false;
     }
+    // If the expectation is a guess, the outsider itself may have expected another node.
+    if (!e->schedule.is_certain) {
+        return false;
+    }
+    // A turn that has begun on time has left the outsider no chance.
+    return e->now_ns >= e->schedule.expected_by_ns;
 }
 
-// Counts a failure of the expected next leader to announce itself. For a peer that runs the Python
-// implementation, the count is reset at the limit, so that the peer is scheduled again later
-// (rule X1). Otherwise it would never lead, because actord nodes announce themselves sooner.
+// Continues the circle behind a silent outsider, as if it had entered, and leaves the ring open.
+// All nodes then agree on who is next.
+static void skip_outsider(struct engine *e, node_id silent)
+{
+    struct ring_entry *entry = &e->schedule.entry;
+    if (entry->turns_since == 0) {
+        return; // the new turn is itself an entry, and the circle continues from there
+    }
+    entry->who = silent;
+    entry->turns_since = ring_is_full(e) ? (uint64_t)params_ring_size(&e->params) : 0;
+}
+
 node_id schedule_count_miss(struct engine *e)
 {
-    if (!e->schedule.is_certain || e->schedule.expected == NODE_ABSENT ||
-        e->schedule.expected == e->turn.ring.ids[0] || e->now_ns < e->schedule.expected_by_ns) {
+    if (!expected_has_missed(e)) {
         return NODE_ABSENT;
     }
     struct node *silent = nodes_get(&e->nodes, e->schedule.expected);
-    if (silent->missed < MISSES_MAX && ++silent->missed == MISSES_MAX) {
-        skip_silent(e, e->schedule.expected);
-        if (!silent->is_actord) {
-            silent->sent_slot = e->turn.slot;
-            silent->missed = 0;
-        }
-        return e->schedule.expected;
+    if (silent->missed >= MISSES_MAX) {
+        return NODE_ABSENT; // the caller has been given this node before
     }
-    return NODE_ABSENT;
+    silent->missed++;
+    if (silent->missed < MISSES_MAX) {
+        return NODE_ABSENT;
+    }
+
+    skip_outsider(e, e->schedule.expected);
+    // A Python node is expected again after another wait (rule X1). It could not enter otherwise,
+    // because actord nodes send sooner.
+    if (!silent->is_actord) {
+        silent->sent_slot = e->turn.slot;
+        silent->missed = 0;
+    }
+    return e->schedule.expected;
 }
 
-// Whether at least two of the recent leaders are still able to lead. Always false if the newest one
-// is not, because such a node takes a turn only when all others have failed.
-static bool two_live_on_ring(const struct engine *e)
+void schedule_begin_turn(struct engine *e)
 {
-    int live = 0;
-    if (!schedule_is_eligible(e, e->turn.ring.ids[0])) {
-        return false;
+    struct node *head = nodes_get(&e->nodes, head_id(e));
+    head->sent_slot = e->turn.slot;
+
+    node_id expected = find_expected(e);
+    e->schedule.lost_random_entry = false;
+    if (expected == SELF && enters_at_random(e)) {
+        e->schedule.lost_random_entry = !wins_random_entry(e);
     }
-    for (uint32_t i = 0; i < e->turn.ring.count; i++) {
-        live += schedule_is_eligible(e, e->turn.ring.ids[i]);
-    }
-    return live >= 2;
+    e->schedule.expected = expected;
+    e->schedule.expected_by_ns = e->now_ns + slot_times_missed_turn_ns(&e->params, head->is_actord);
+    e->schedule.is_certain = e->schedule.entry.is_observed;
 }
 
-// Returns this node's place in the queue of nodes that wait to join the ring, with 0 for the second
-// place. Returns -1 if this node is not near the front of the queue.
-static int count_behind_expected(const struct engine *e)
+// --- Positions in the schedule (rule D1) ---------------------------------------------------------
+
+// Whether an outsider has position 0. The expected one may have gone since it was chosen.
+static bool expects_outsider(const struct engine *e)
+{
+    return e->schedule.expected != NODE_ABSENT && schedule_is_eligible(e, e->schedule.expected);
+}
+
+static bool is_behind_head(const struct engine *e, node_id id)
+{
+    return ring_find(&e->turn.ring, id) > 0;
+}
+
+// Counts the scheduled nodes ahead of a node on the ring: the expected outsider, and the nodes that
+// have waited longer. For any other node, that is all of them.
+static int count_ahead(const struct engine *e, node_id id)
+{
+    // If no node is eligible, all keep their positions, so that they do not send at the same time.
+    bool counts_all = !ring_has_eligible(e);
+    int ahead = expects_outsider(e) ? 1 : 0;
+
+    for (uint32_t i = e->turn.ring.count; i-- > 1;) {
+        node_id other = e->turn.ring.ids[i];
+        if (other == id) {
+            break;
+        }
+        if (counts_all || schedule_is_eligible(e, other)) {
+            ahead++;
+        }
+    }
+    return ahead;
+}
+
+// Returns this node's index in the reserve, or -1. The reserve consists of the outsiders that
+// follow the expected one in the circle.
+static int reserve_index(const struct engine *e)
 {
     int64_t turns = turns_open(e);
-    for (int behind = 1; behind < ORDER_POSITIONS && turns >= 0 && is_candidate(e, SELF);
-         behind++) {
-        if (candidate_after_entry(e, (uint64_t)(turns + behind)) == SELF) {
-            return behind - 1;
+    if (turns < 0 || !may_enter(e, SELF)) {
+        return -1;
+    }
+    for (int index = 0; index < RESERVE_OUTSIDERS; index++) {
+        if (outsider_after_entry(e, (uint64_t)(turns + 1 + index)) == SELF) {
+            return index;
         }
     }
     return -1;
 }
 
-static bool expects_leader(const struct engine *e)
-{
-    return e->schedule.expected != NODE_ABSENT && schedule_is_eligible(e, e->schedule.expected);
-}
-
-// Counts the candidates for next leader that come before `id`; all of them if `id` is not a recent
-// leader. The order is: the node that is due to join the ring, then the earlier leaders, oldest
-// first. Nodes that are unable to lead are skipped, unless all are.
-static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
-{
-    int position = expects_leader(e);
-    bool led = ring_has_leader(e);
-    *is_on_ring = false;
-    for (uint32_t i = e->turn.ring.count; i-- > 1 && !*is_on_ring;) {
-        *is_on_ring = e->turn.ring.ids[i] == id;
-        position += !*is_on_ring && (schedule_is_eligible(e, e->turn.ring.ids[i]) || !led);
-    }
-    return position;
-}
-
-// Returns this node's place among the candidates for next leader, or -1. The node that is due to
-// join the ring comes first, then the earlier leaders. Set `last_turn` if all of those may be dead;
-// further nodes that wait to join then count as candidates too.
-static int position_in_order(const struct engine *e, bool last_turn)
+// Returns this node's position in the schedule, or -1. `with_reserve` appends the reserve.
+static int own_position(const struct engine *e, bool with_reserve)
 {
     if (e->schedule.expected == SELF) {
         return e->schedule.lost_random_entry ? -1 : 0;
     }
-    bool is_on_ring;
-    int position = count_ahead(e, SELF, &is_on_ring);
-    int behind = last_turn && !is_on_ring ? count_behind_expected(e) : 0;
-    return is_on_ring || (last_turn && behind >= 0) ? position + behind : -1;
+    int ahead = count_ahead(e, SELF);
+    if (is_behind_head(e, SELF)) {
+        return ahead;
+    }
+    if (!with_reserve) {
+        return -1;
+    }
+    int index = reserve_index(e);
+    return index < 0 ? -1 : ahead + index;
 }
 
 node_id schedule_first(const struct engine *e)
 {
-    if (expects_leader(e)) {
+    if (expects_outsider(e)) {
         return e->schedule.expected;
     }
     for (uint32_t i = e->turn.ring.count; i-- > 1;) {
@@ -299,85 +393,77 @@ node_id schedule_first(const struct engine *e)
     return NODE_ABSENT;
 }
 
-static int count_ring_positions(const struct engine *e)
-{
-    int positions = expects_leader(e);
-    for (uint32_t i = 1; i < e->turn.ring.count; i++) {
-        positions += schedule_is_eligible(e, e->turn.ring.ids[i]);
-    }
-    return positions;
-}
-
-// Whether the successor that the leader has chosen would be ahead of this node, which is at
-// `position`, in the regular order of candidates too.
+// Whether the schedule has the head's successor ahead of `position` anyway.
 static bool successor_is_ahead(const struct engine *e, int position)
 {
-    bool is_on_ring;
-    return e->handover.successor == e->schedule.expected ||
-           (count_ahead(e, e->handover.successor, &is_on_ring) < position && is_on_ring);
+    node_id successor = e->handover.successor;
+    if (successor == e->schedule.expected) {
+        return true;
+    }
+    return is_behind_head(e, successor) && count_ahead(e, successor) < position;
 }
 
-// Returns this node's place among the candidates for replacing the leader early, or -1. The
-// leader's chosen successor gets place 0. Nodes that are unable to lead get no place.
 int schedule_handover_position(const struct engine *e, int *positions)
 {
+    *positions = (expects_outsider(e) ? 1 : 0) + count_eligible(e, 1) + RESERVE_OUTSIDERS;
+    int position = own_position(e, true);
+
     node_id successor = e->handover.successor;
-    bool has_successor = successor != NODE_ABSENT && schedule_is_eligible(e, successor);
-    // The candidates also include the first few nodes that wait to join the ring.
-    *positions = count_ring_positions(e) + has_successor + ORDER_POSITIONS - 1;
-    if (has_successor && successor == SELF) {
+    if (successor == NODE_ABSENT || !schedule_is_eligible(e, successor)) {
+        return position;
+    }
+
+    // The successor moves to position 0, and each node that it overtakes moves back by one.
+    (*positions)++;
+    if (successor == SELF) {
         return 0;
     }
-    int position = position_in_order(e, true);
-    return position < 0 ? -1 : position + (has_successor && !successor_is_ahead(e, position));
+    if (position >= 0 && !successor_is_ahead(e, position)) {
+        position++;
+    }
+    return position;
 }
 
-// Whether this node is the current leader and knew of no other possible leader when its turn began
-// (rule D2).
+// --- This node's delay (rules D1, D2) ------------------------------------------------------------
+
+// Whether the current turn is this node's, and the node was alone when it sent that beacon.
 static bool is_renewing(const struct engine *e)
 {
-    return e->beacons.was_alone && e->beacons.slot == e->turn.slot;
-}
-
-static int64_t silence_ns(const struct engine *e)
-{
-    return slot_times_missed_turn_ns(&e->params,
-                                     nodes_get(&e->nodes, e->turn.ring.ids[0])->is_actord);
-}
-
-void schedule_begin_turn(struct engine *e)
-{
-    nodes_get(&e->nodes, e->turn.ring.ids[0])->sent_slot = e->turn.slot;
-    e->schedule.expected = find_expected(e);
-    e->schedule.expected_by_ns = e->now_ns + silence_ns(e);
-    e->schedule.is_certain = e->schedule.entry.is_observed;
+    return head_is_me(e) && e->beacons.was_alone && e->beacons.slot == e->turn.slot;
 }
 
 static int64_t delay_by_position(const struct engine *e, uint64_t spread)
 {
-    bool ring_is_alive = two_live_on_ring(e);
-    int position = position_in_order(e, !ring_is_alive);
-    if (position < 0) {
-        return slot_times_unscheduled_ns(&e->params, spread, ring_is_alive);
+    if (head_is_me(e)) {
+        return slot_times_head_ns(&e->params);
     }
-    struct slot_position order = {
+
+    bool is_alive = ring_is_alive(e);
+    int position = own_position(e, !is_alive);
+    if (position < 0) {
+        return slot_times_unscheduled_ns(&e->params, spread, is_alive);
+    }
+
+    struct slot_position slot = {
         .position = (uint32_t)position,
-        .head_yields = nodes_get(&e->nodes, e->turn.ring.ids[0])->is_actord && is_ready(e),
-        .python_in_order = python_in_order(e),
+        // A Python head holds its turn beyond the cycle (rule X1).
+        .may_overlap_head = is_ready(e) && !is_python_node(e, head_id(e)),
+        .has_python_node = has_python_node(e),
     };
-    return slot_times_scheduled_ns(&e->params, &order);
+    return slot_times_scheduled_ns(&e->params, &slot);
 }
 
 int64_t schedule_delay_ns(const struct engine *e, uint64_t spread)
 {
     const struct params *params = &e->params;
 
-    if (!is_ready(e) && ring_has_leader(e)) {
+    if (is_ready(e)) {
+        return is_renewing(e) ? slot_times_renewal_ns(params) : delay_by_position(e, spread);
+    }
+    // A beacon without a value gives no hold, so it comes last of all while a node on the ring
+    // might still take the turn.
+    if (ring_has_eligible(e)) {
         return slot_times_not_ready_ns(params, slot_times_unscheduled_ns(params, spread, true));
     }
-    if (head_is_me(e) && is_ready(e)) {
-        return is_renewing(e) ? slot_times_renewal_ns(params) : slot_times_head_ns(params);
-    }
-    int64_t delay_ns = head_is_me(e) ? slot_times_head_ns(params) : delay_by_position(e, spread);
-    return is_ready(e) ? delay_ns : slot_times_not_ready_ns(params, delay_ns);
+    return slot_times_not_ready_ns(params, delay_by_position(e, spread));
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Decides which node joins the leader rotation next (rules E1, X1), and how long this node waits
-// before it announces its own turn as leader (rule D1).
+// The schedule: the order in which the nodes may send the next beacon (rule D1), and the outsider
+// that is expected to enter the ring with it (rules E1, X1).
 #ifndef CORE_ELECTION_SCHEDULE_H
 #define CORE_ELECTION_SCHEDULE_H
 
@@ -8,64 +8,59 @@
 
 void schedule_init(struct engine *e);
 
-// --- Node activity ---
-// Records that a node has sent a message. `is_new` means that the node has just joined or
-// restarted.
+// --- Messages ------------------------------------------------------------------------------------
+
+// Records a message from the node, which cancels its missed turns. `is_new` means that the node has
+// just joined or restarted.
 void schedule_note_message(struct engine *e, node_id id, bool is_new);
 
-// Resets the count of how often this node has failed to take its turn as leader. Call after sending
-// a message: every receiver resets its copy of the count too.
+// Cancels this node's own missed turns, as each receiver does. Call after sending a message.
 void schedule_self_sent(struct engine *e);
 
-// Records that this node joined the group during turn number `slot`. From the next turn on, it may
-// join the leader rotation.
+// Records that this node has joined during `slot`. It may be expected from the next slot on.
 void schedule_self_joined(struct engine *e, uint64_t slot);
 
-// --- Updates at each turn ---
-// Records which node most recently joined the ring. Call for each new leader `id`. If
-// `was_on_ring`, it was already one of them, and only the count of turns since the last join grows.
+// --- Turns ---------------------------------------------------------------------------------------
+
+// Records a turn of the node. Unless it `was_on_ring`, the turn is an entry into the ring.
 void schedule_note_entry(struct engine *e, node_id id, bool was_on_ring);
 
-// Records `id` as a guess for the last node that joined the leader rotation. Used when the rotation
-// is copied from another node.
+// Assumes that the node was the last to enter the ring. Call after adopting another node's ring,
+// which does not show the last entry.
 void schedule_assume_entry(struct engine *e, node_id id);
 
-// Saves which node most recently joined the ring, so that this can be restored if the new leader
-// loses a conflict.
+// These functions save the last entry before a turn is recorded, and restore it if that turn's
+// beacon loses a collision (rule F2).
 void schedule_save_entry(struct engine *e);
-
-// Restores the state saved by schedule_save_entry(). Call when the new leader has lost against a
-// node that claimed leadership at the same time.
 void schedule_restore_entry(struct engine *e);
 
-// Marks this node's prediction of the next node to join the ring as unreliable, because this node
-// has missed some changes of leader.
+// Records that this node has missed beacons, so that its expectation may be out of date.
 void schedule_missed_turns(struct engine *e);
 
-// Call when a new leader starts. If it started late, the node that was expected to lead instead is
-// counted as having missed its turn (rule E1). Returns that node on its second miss, otherwise
-// NODE_ABSENT.
+// Counts a miss of the expected outsider, if another node's turn has begun late instead (rule E1).
+// Call when the ring has its new head. Returns the outsider at its second miss, else NODE_ABSENT.
 node_id schedule_count_miss(struct engine *e);
 
-// Computes which node joins the ring next. Call after adding a new leader to the list of recent
-// leaders.
+// Chooses the expected outsider of the new slot. Call after schedule_count_miss().
 void schedule_begin_turn(struct engine *e);
 
+// Expects no outsider for the rest of this slot.
 void schedule_expect_nobody(struct engine *e);
 
-// --- Queries ---
-// Whether the node can lead, as far as this node knows.
+// --- Queries -------------------------------------------------------------------------------------
+
+// Whether the node is ready as far as this node knows, and neither gone nor one-way.
 bool schedule_is_eligible(const struct engine *e, node_id id);
 
-// How long this node waits, after the current leader's announcement, before it announces its own
-// turn (rule D1).
+// Returns how long after the head's beacon this node sends its own (rule D1). `spread` is any
+// number that differs between nodes. The ring must not be empty.
 int64_t schedule_delay_ns(const struct engine *e, uint64_t spread);
 
-// The node that is scheduled to lead after this one, or NODE_ABSENT.
+// Returns the first eligible node of the schedule, or NODE_ABSENT.
 node_id schedule_first(const struct engine *e);
 
-// Returns this node's position in the queue of nodes that may take over early from the leader, or
-// -1 if it is not in the queue (rule H2). Sets `*positions` to the length of the queue.
+// Returns this node's position for taking over from a head whose turn has ended early, or -1 if it
+// has none (rule H2). Sets `*positions` to the number of such positions.
 int schedule_handover_position(const struct engine *e, int *positions);
 
 #endif

@@ -1,73 +1,95 @@
 // SPDX-License-Identifier: MIT
+// Decides how long after the head's beacon each node sends its own (rule D1). The first beacon to
+// arrive restarts the timers of all nodes, so the later times matter only if the earlier nodes are
+// dead. With a cycle of 10 s and a gap of 1.5 s, the times after the head's beacon are:
+//
+//    8.33 s          the head, if it is alone (D2)
+//    8.5 s           position 0 of the schedule, whose pending gap thus ends with the cycle
+//   12.25 s          position 1
+//   13 to 13.525 s   the further positions
+//   13.6 to 13.9 s   the nodes without a position, or 10 s later while the ring is alive
+//   14.05 s          the head, for another turn
 #include "slot_times.h"
 
-// When the 1st, 2nd, ... candidate announces itself as the next leader: the time after the end of
-// the current turn, in thousandths of the maximum latency (rule D1). The candidates' timers can
-// differ by one latency and a message takes another, so the second waits at least two latencies
-// longer than the first.
-static const int offsets[] = {0, 1500, 2000, 2250, 2350};
-// Replaces `offsets` in groups with peers that run the Python implementation. These values avoid
-// the range from 875 to 1000, in which those peers send.
-static const int mixed_offsets[] = {0, 2000, 2200, 2300, 2350};
-
+// All offsets are in thousandths of a gap, and count from the end of the head's cycle.
 enum {
-    POSITIONS = sizeof offsets / sizeof *offsets,
-    ON_SCHEDULE = -1000,
-    FALLBACK = 2400,
-    FALLBACK_SPREAD = 200,
+    UNSCHEDULED = 2400,
+    UNSCHEDULED_SPREAD = 200,
     REPEAT_TURN = 2700,
-    // When the first candidate for leader counts as having failed to announce itself: after its
-    // message should have arrived, but before the second candidate's can. Same unit as `offsets`.
+    // Position 0 has missed its turn. Position 1 cannot have sent earlier than this, even if it
+    // received the head's beacon a gap before this node did.
     MISSED_TURN = 250,
     MISSED_TURN_PYTHON = 1000,
-    // Extra delay before a node that is unable to lead announces a turn, in thousandths of the
-    // maximum latency. It then sends two latencies after all other nodes.
+    // Added for a node without a value, which then sends at least two gaps after UNSCHEDULED and
+    // its spread.
     NOT_READY = 4600,
 };
 
-static int64_t after_cycle(const struct params *params, int64_t thousandths)
+// The offset of each position in the schedule; position 0 normally sends a gap sooner than this.
+// Two nodes' timers can differ by one gap, and a beacon takes another, so position 1 waits at least
+// two gaps longer than position 0. The further positions are rarely needed. They lie closer
+// together, at the risk of a collision.
+static const int offsets[] = {0, 1500, 2000, 2250, 2350};
+
+// Replaces `offsets` beside Python nodes (rule X1). Position 0 may then send at offset 0, and the
+// Python nodes themselves send between 875 and 1000.
+static const int mixed_offsets[] = {0, 2000, 2200, 2300, 2350};
+
+enum { LAST_POSITION = sizeof offsets / sizeof *offsets - 1 };
+
+static int64_t gaps_ns(const struct params *params, int64_t thousandths)
 {
-    return params->cycle_ns + params->gap_ns / 1000 * thousandths +
-           params->gap_ns % 1000 * thousandths / 1000;
+    return params->gap_ns * thousandths / 1000;
 }
 
-static int64_t spread_over(const struct params *params, int64_t thousandths, uint64_t spread)
+static int64_t after_cycle_ns(const struct params *params, int64_t offset)
 {
-    return (int64_t)(spread % (uint64_t)(params->gap_ns / 1000 * thousandths + 1));
+    return params->cycle_ns + gaps_ns(params, offset);
 }
 
-int64_t slot_times_scheduled_ns(const struct params *params, const struct slot_position *order)
+int64_t slot_times_regular_ns(const struct params *params)
 {
-    if (order->position == 0) {
-        return after_cycle(params, order->head_yields ? ON_SCHEDULE : 0);
+    return params->cycle_ns - params->gap_ns;
+}
+
+int64_t slot_times_scheduled_ns(const struct params *params, const struct slot_position *slot)
+{
+    if (slot->position == 0 && slot->may_overlap_head) {
+        return slot_times_regular_ns(params);
     }
-    uint32_t position = order->position < POSITIONS ? order->position : POSITIONS - 1;
-    return after_cycle(params,
-                       order->python_in_order ? mixed_offsets[position] : offsets[position]);
+    const int *table = slot->has_python_node ? mixed_offsets : offsets;
+    uint32_t position = slot->position < LAST_POSITION ? slot->position : LAST_POSITION;
+    return after_cycle_ns(params, table[position]);
 }
 
 int64_t slot_times_unscheduled_ns(const struct params *params, uint64_t spread, bool ring_is_alive)
 {
-    return after_cycle(params, FALLBACK) + spread_over(params, FALLBACK_SPREAD, spread) +
-           (ring_is_alive ? params->cycle_ns : 0);
+    int64_t span_ns = params->gap_ns / 1000 * UNSCHEDULED_SPREAD;
+    int64_t delay_ns = after_cycle_ns(params, UNSCHEDULED);
+    delay_ns += (int64_t)(spread % (uint64_t)(span_ns + 1));
+    if (ring_is_alive) {
+        delay_ns += params->cycle_ns;
+    }
+    return delay_ns;
 }
 
 int64_t slot_times_head_ns(const struct params *params)
 {
-    return after_cycle(params, REPEAT_TURN);
+    return after_cycle_ns(params, REPEAT_TURN);
 }
 
 int64_t slot_times_renewal_ns(const struct params *params)
 {
-    return after_cycle(params, ON_SCHEDULE) - 2 * params_slack_ns(params);
+    // The hold ends one slack before the cycle does. The second slack allows for a late timer.
+    return slot_times_regular_ns(params) - 2 * params_slack_ns(params);
 }
 
 int64_t slot_times_not_ready_ns(const struct params *params, int64_t delay_ns)
 {
-    return delay_ns + after_cycle(params, NOT_READY) - params->cycle_ns;
+    return delay_ns + gaps_ns(params, NOT_READY);
 }
 
 int64_t slot_times_missed_turn_ns(const struct params *params, bool head_is_actord)
 {
-    return after_cycle(params, head_is_actord ? MISSED_TURN : MISSED_TURN_PYTHON);
+    return after_cycle_ns(params, head_is_actord ? MISSED_TURN : MISSED_TURN_PYTHON);
 }
