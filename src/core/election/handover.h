@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Lets the next node take over before the current leader's turn is over, because that leader is
-// gone or has stepped down (rule H2).
+// The hand-over: the next node sends its beacon ahead of the schedule, because the head's turn has
+// ended early (rule H2).
 #ifndef CORE_ELECTION_HANDOVER_H
 #define CORE_ELECTION_HANDOVER_H
 
@@ -8,28 +8,35 @@
 
 void handover_init(struct engine *e);
 
-// Schedules the early replacement of the leader. `is_announced` means that the leader itself said
-// that it has stopped, rather than being reported as gone.
+// --- On the nodes that may take over -------------------------------------------------------------
+
+// Records that the head's turn has ended early. `is_announced` means that the head's own messages
+// show this, and not just a report that the head is gone.
 void handover_start(struct engine *e, bool is_announced);
 
+// Cancels the hand-over, because the head is alive after all or this node joins again.
 void handover_stop(struct engine *e);
 
+// Resets the hand-over. Call when the ring has its new head.
 void handover_new_turn(struct engine *e);
 
-// Handles a message in which the leader names its successor (rule H2). Returns whether the
-// successor is this node.
-bool handover_received(struct engine *e, const struct message *m);
+// Handles a `vers` that names a successor. Returns whether the successor is this node.
+bool handover_received(struct engine *e, const struct message *message);
 
-// Returns the node that this node names as the next leader when it steps down, or NAME_NONE.
+// Whether this node, if the head names it as successor, may inherit the rest of the head's turn. It
+// then holds at once, without a pending gap. Call before this node becomes the head.
+bool handover_may_inherit(const struct engine *e);
+
+// Returns when this node sends its beacon to take over, or NEVER if only the schedule applies.
+// `spread` is any number that differs between nodes.
+int64_t handover_due_ns(const struct engine *e, uint64_t spread);
+
+// --- On the turn holder --------------------------------------------------------------------------
+
+// Returns the successor that this node names when it shuts down, or NAME_NONE.
 struct name handover_successor(const struct engine *e);
 
-// Whether this node could safely start leading at once after a hand-over, without waiting for
-// competing announcements.
-bool handover_may_inherit(const struct engine *e);
+// Whether this node can hand its turn to a successor that the application has chosen.
 bool handover_may_go_to(const struct engine *e, struct name successor);
-
-// When this node may announce its turn early because of a hand-over; NEVER if only the regular
-// schedule applies.
-int64_t handover_due_ns(const struct engine *e, uint64_t spread);
 
 #endif

@@ -1,9 +1,17 @@
 // SPDX-License-Identifier: MIT
+// Decides when this node sends a `hist`: to a newcomer (rule J1), to the loser of a collision (F2),
+// or to the other side of a partition that has healed (F3).
+//
+// Every node on the ring could send the same `hist`, and one is enough. Each therefore waits for a
+// stagger delay that grows with its position, and cancels its own when another one arrives.
 #include "hist_send.h"
 
 #include "core/base/effects.h"
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
+
+// Apart from responses to newcomers, the group sends one `hist` about a head in this many gaps.
+enum { HIST_INTERVAL_GAPS = 2 };
 
 void hist_send_init(struct engine *e)
 {
@@ -11,48 +19,61 @@ void hist_send_init(struct engine *e)
     e->hist.sent_ns = INT64_MIN;
 }
 
-static bool is_recent(const struct engine *e, node_id head)
+static bool is_scheduled(const struct engine *e)
 {
-    int64_t hist_ns = nodes_get(&e->nodes, head)->hist_ns;
-    return hist_ns != INT64_MIN && e->now_ns - hist_ns < 2 * e->params.gap_ns;
+    return e->hist.at_ns != NEVER;
+}
+
+// Whether any node has recently sent a `hist` about this head.
+static bool has_recent_hist(const struct engine *e, node_id head)
+{
+    return e->now_ns < nodes_get(&e->nodes, head)->hist_ns + HIST_INTERVAL_GAPS * e->params.gap_ns;
 }
 
 static void send_hist(struct engine *e, const struct ring *ring, struct value value,
                       struct effects *fx)
 {
-    struct message *m = emit_send(e, fx, MESSAGE_HIST);
-    m->value = value;
-    fill_beacon_history(e, m, ring, ring->count);
-    nodes_get(&e->nodes, ring->ids[0])->hist_ns = e->now_ns;
-    if (ring->ids[0] == SELF) {
+    struct message *message = emit_send(e, fx, MESSAGE_HIST);
+    message->value = value;
+    fill_beacon_history(e, message, ring, ring->count);
+
+    node_id head = ring->ids[0];
+    nodes_get(&e->nodes, head)->hist_ns = e->now_ns;
+    if (head == SELF) {
         e->hist.sent_ns = e->now_ns;
     }
 }
 
 void hist_send_schedule_for_newcomer(struct engine *e, int position)
 {
-    if (e->hist.at_ns != NEVER) {
+    if (is_scheduled(e)) {
         return;
     }
-    // Tell joining nodes who leads at most once per maximum latency. A reply that would come too
-    // soon is delayed, not dropped, because the joining node may have missed the earlier one. The
-    // leader counts only its own replies, so it always answers.
-    int64_t at_ns = e->now_ns + stagger_ns(e, position);
-    int64_t hist_ns =
-        head_is_me(e) ? e->hist.sent_ns : nodes_get(&e->nodes, e->turn.ring.ids[0])->hist_ns;
-    e->hist.at_ns = hist_ns != INT64_MIN ? later(at_ns, hist_ns + e->params.gap_ns) : at_ns;
+
+    // The head counts only its own responses, so that other nodes cannot keep it from responding.
+    int64_t last_ns = nodes_get(&e->nodes, head_id(e))->hist_ns;
+    if (head_is_me(e)) {
+        last_ns = e->hist.sent_ns;
+    }
+    // Responses are at least a gap apart. One that would come sooner is delayed and not dropped,
+    // because the newcomer may have missed the last one.
+    e->hist.at_ns = later(e->now_ns + stagger_ns(e, position), last_ns + e->params.gap_ns);
     e->hist.is_after_merge = false;
 }
 
 void hist_send_schedule_after_merge(struct engine *e, const struct ring *ring,
                                     const struct stored_value *value)
 {
+    node_id old_head = ring->ids[0];
     int position = ring_find(ring, SELF);
-    bool waits =
-        e->hist.at_ns != NEVER && e->hist.is_after_merge && e->hist.ring.ids[0] == ring->ids[0];
-    if (position < 0 || waits || is_recent(e, ring->ids[0])) {
+    if (position < 0 || has_recent_hist(e, old_head)) {
         return;
     }
+    // Scheduling the same `hist` again would only postpone it.
+    if (is_scheduled(e) && e->hist.is_after_merge && e->hist.ring.ids[0] == old_head) {
+        return;
+    }
+
     e->hist.at_ns = e->now_ns + stagger_ns(e, position);
     e->hist.is_after_merge = true;
     e->hist.ring = *ring;
@@ -61,9 +82,11 @@ void hist_send_schedule_after_merge(struct engine *e, const struct ring *ring,
 
 void hist_send_now(struct engine *e, struct effects *fx)
 {
-    if (e->now_ns >= e->suspend.quiet_until_ns && !is_recent(e, e->turn.ring.ids[0])) {
-        send_hist(e, &e->turn.ring, head_value(e), fx);
+    bool is_pausing = e->now_ns < e->suspend.quiet_until_ns;
+    if (is_pausing || has_recent_hist(e, head_id(e))) {
+        return;
     }
+    send_hist(e, &e->turn.ring, head_value(e), fx);
 }
 
 void hist_send_due(struct engine *e, struct effects *fx)
@@ -71,34 +94,37 @@ void hist_send_due(struct engine *e, struct effects *fx)
     if (e->now_ns < e->hist.at_ns) {
         return;
     }
+    hist_send_cancel(e);
+    // Only ready nodes send a `hist`, and this one may have ceased to be ready during the delay.
     if (!is_ready(e)) {
-        hist_send_cancel(e);
         return;
     }
+
     if (e->hist.is_after_merge) {
         send_hist(e, &e->hist.ring, stored_value(&e->hist.value), fx);
-    } else {
-        if (e->vers.introduce) {
-            // First send this node's status, so the joining node knows it (rule M1).
-            vers_send(e, fx);
-        }
-        send_hist(e, &e->turn.ring, head_value(e), fx);
+        return;
     }
-    hist_send_cancel(e);
+    // Without a `vers`, the newcomer would take this node for a Python node (rule M1).
+    if (e->vers.introduce) {
+        vers_send(e, fx);
+    }
+    send_hist(e, &e->turn.ring, head_value(e), fx);
 }
 
-void hist_send_note_received(struct engine *e, const struct message *m)
+void hist_send_note_received(struct engine *e, const struct message *message)
 {
-    node_id head = nodes_find(&e->nodes, m->history.names[0]);
+    node_id head = nodes_find(&e->nodes, message->history.names[0]);
     if (head == NODE_UNKNOWN) {
         return;
     }
     nodes_get(&e->nodes, head)->hist_ns = e->now_ns;
-    const struct ring *ring = e->hist.is_after_merge ? &e->hist.ring : &e->turn.ring;
-    // Cancel this node's scheduled report of who leads, because another node has just sent the same
-    // report. The leader still answers a joining node, which may have missed the other report.
-    bool keeps = !e->hist.is_after_merge && head_is_me(e);
-    if (e->hist.at_ns != NEVER && ring_at(ring, 0) == head && !keeps) {
+
+    // The head responds to a newcomer in any case, since that may have missed the other `hist`.
+    if (!e->hist.is_after_merge && head_is_me(e)) {
+        return;
+    }
+    const struct ring *scheduled = e->hist.is_after_merge ? &e->hist.ring : &e->turn.ring;
+    if (ring_at(scheduled, 0) == head) {
         hist_send_cancel(e);
     }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Sends `hist` messages, which list the recent leaders. One is sent when a node joins (rule J1),
-// when a network partition heals (rule F3), and when this node wins a leadership conflict
-// (rule F2). The whole group sends at most one per leader in twice the maximum latency; replies to
-// joining nodes may be one latency apart.
+// Sending `hist` messages. A `hist` carries the whole ring and the head's value, for nodes that
+// have missed the head's beacon (rules J1, F2, F3).
 #ifndef CORE_ELECTION_HIST_SEND_H
 #define CORE_ELECTION_HIST_SEND_H
 
@@ -10,21 +8,23 @@
 
 void hist_send_init(struct engine *e);
 
-// Schedules a message that tells a joining node the list of recent leaders (rule J1). `position`,
-// this node's place in that list, sets the delay.
+// Schedules the response to a newcomer's `init` (rule J1). `position` is this node's on the ring.
 void hist_send_schedule_for_newcomer(struct engine *e, int position);
 
+// Schedules a `hist` for the other side of a partition that has healed (rule F3). `ring` and
+// `value` are this side's ring and its head's value, from before the merge. Both are copied.
 void hist_send_schedule_after_merge(struct engine *e, const struct ring *ring,
                                     const struct stored_value *value);
+
+// Sends the ring at once, unless a `hist` about its head is recent or this node pauses (rule J4).
 void hist_send_now(struct engine *e, struct effects *fx);
 
-// Notes that another node has broadcast the list of recent leaders, which may make this node's
-// scheduled broadcast of it unnecessary.
-void hist_send_note_received(struct engine *e, const struct message *m);
+// Sends the scheduled `hist` if it is due.
+void hist_send_due(struct engine *e, struct effects *fx);
+
+// Records another node's `hist`, which may make the scheduled one unnecessary.
+void hist_send_note_received(struct engine *e, const struct message *message);
 
 void hist_send_cancel(struct engine *e);
-
-// Broadcasts the list of recent leaders if that is scheduled and due.
-void hist_send_due(struct engine *e, struct effects *fx);
 
 #endif
