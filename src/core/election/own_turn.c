@@ -1,4 +1,17 @@
 // SPDX-License-Identifier: MIT
+// Decides when this node holds the turn, and so may act. After its beacon it is pending for one
+// gap, in which a colliding beacon may arrive, and then it holds until just before the cycle ends
+// (rule W2). With the default times:
+//
+//   0 s       The node sends its beacon.                    PENDING
+//   1.5 s     No beacon has beaten it: the event `tag`.     HOLDING
+//   9.915 s   The cycle ends in one slack: `untag`.         IDLE
+//
+// A node that is alone sends its next beacon while it still holds (D2). It is then RENEWING, which
+// means both holding and pending. So is a successor that has inherited a hold (H2).
+//
+// Silence proves nothing if the beacon has reached nobody. On a transport with acknowledgements, a
+// hold therefore needs a recent one (J3).
 #include "own_turn.h"
 
 #include "core/base/effects.h"
@@ -8,12 +21,16 @@
 
 #include <assert.h>
 
+// A slow link is tested again after this many gaps without an acknowledgement (rule J6).
+enum { PROBE_INTERVAL_GAPS = 2 };
+
 void own_turn_init(struct engine *e)
 {
-    e->own_turn.hold_end_ns = e->own_turn.pending_end_ns = e->own_turn.request_ack_ns =
-        e->own_turn.awake_ns = NEVER;
+    e->own_turn.pending_end_ns = e->own_turn.hold_end_ns = NEVER;
+    e->own_turn.request_ack_ns = e->own_turn.awake_ns = NEVER;
 }
 
+// Enters a state, and stops the timers that it does not have.
 static void set_state(struct engine *e, enum own_turn_state state)
 {
     e->own_turn.state = state;
@@ -29,31 +46,54 @@ static void set_state(struct engine *e, enum own_turn_state state)
     }
 }
 
-// Whether the transport has acknowledged this node's leadership announcement, or a later packet
-// (rule J3). An earlier packet is not enough, because the connection may have failed since.
+// --- Acknowledgements (rules J3, J6) -------------------------------------------------------------
+
+// Returns how long an acknowledged packet lets this node keep its roles.
+static int64_t keepalive_ns(const struct engine *e)
+{
+    return e->config.lease_ns;
+}
+
+static bool link_has_acks(const struct engine *e)
+{
+    return keepalive_ns(e) > 0;
+}
+
+static int64_t acked_until_ns(const struct engine *e)
+{
+    return e->own_turn.acked_ns + keepalive_ns(e);
+}
+
+// Whether the link has carried this node's beacon, and still works.
 static bool beacon_is_acked(const struct engine *e)
 {
-    return e->config.lease_ns == 0 || e->own_turn.acked_ns >= e->turn.head.learned_ns;
+    if (!link_has_acks(e)) {
+        return true;
+    }
+    // A packet from before the beacon is not enough, because the link may have failed since.
+    return e->own_turn.acked_ns >= e->turn.head.learned_ns && !ack_is_stale(e);
 }
 
-// Whether this node needs no further keepalive acknowledgement, because its turn as leader ends
-// before the keepalive would time out. Never true while it holds the steady leader's lease.
+// Whether the last acknowledgement lasts to the end of all that depends on it.
 static bool keepalive_suffices(const struct engine *e)
 {
-    return e->own_turn.state == OWN_TURN_HOLDING && !holds_lease(e) &&
-           e->own_turn.hold_end_ns <= e->own_turn.acked_ns + e->config.lease_ns;
+    // A pending turn and the steady leader's lease both outlast the current hold.
+    if (e->own_turn.state != OWN_TURN_HOLDING || holds_lease(e)) {
+        return false;
+    }
+    return e->own_turn.hold_end_ns <= acked_until_ns(e);
 }
 
-// Returns when to request the next keepalive acknowledgement. That is as late as possible, to save
-// power on small devices, but normally leaves at least the maximum latency for the response.
+// Returns when to request the next acknowledgement, or NEVER.
 static int64_t next_ack_request_ns(const struct engine *e)
 {
-    int64_t lease_ns = e->config.lease_ns;
-    int64_t spare_ns = e->params.gap_ns > lease_ns / 4 ? e->params.gap_ns : lease_ns / 4;
-    if (lease_ns == 0 || keepalive_suffices(e)) {
+    if (!link_has_acks(e) || keepalive_suffices(e)) {
         return NEVER;
     }
-    return e->own_turn.acked_ns + lease_ns - (spare_ns < lease_ns / 2 ? spare_ns : lease_ns / 2);
+    // A late request saves power on small devices, but the response needs a gap.
+    int64_t lead_ns = later(keepalive_ns(e) / 4, e->params.gap_ns);
+    lead_ns = earlier(lead_ns, keepalive_ns(e) / 2);
+    return acked_until_ns(e) - lead_ns;
 }
 
 void own_turn_link_up(struct engine *e)
@@ -70,9 +110,10 @@ void own_turn_await_ack(struct engine *e)
 bool own_turn_acked(struct engine *e, int64_t sent_ns)
 {
     bool was_slow = link_is_slow(e);
+
     if (sent_ns >= e->own_turn.acked_ns) {
         e->own_turn.acked_ns = sent_ns;
-        e->own_turn.is_late = e->config.lease_ns > 0 && e->now_ns - sent_ns > e->params.gap_ns;
+        e->own_turn.is_late = link_has_acks(e) && e->now_ns - sent_ns > e->params.gap_ns;
     }
     if (e->own_turn.request_ack_ns != NEVER) {
         e->own_turn.request_ack_ns = next_ack_request_ns(e);
@@ -82,43 +123,71 @@ bool own_turn_acked(struct engine *e, int64_t sent_ns)
 
 int64_t own_turn_probe_ns(const struct engine *e)
 {
-    return !link_is_slow(e)             ? NEVER
-           : link_ack_is_outstanding(e) ? e->own_turn.sent_ns + 2 * e->params.gap_ns
-                                        : e->now_ns;
+    if (!link_is_slow(e)) {
+        return NEVER;
+    }
+    if (link_ack_is_outstanding(e)) {
+        return e->own_turn.sent_ns + PROBE_INTERVAL_GAPS * e->params.gap_ns;
+    }
+    return e->now_ns;
 }
 
-// Requests an acknowledgement to test whether a slow connection has recovered (rule J6). This adds
-// no traffic for other nodes.
+// Tests a slow link with a bare request, which causes no traffic for other nodes.
 static void probe_slow_link(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= own_turn_probe_ns(e)) {
         emit_ack_request(fx);
         own_turn_await_ack(e);
-        e->own_turn.is_late = true;
+        e->own_turn.is_late = true; // the link counts as slow until a response is prompt
     }
 }
 
-// Requests keepalive acknowledgements while this node is the turn holder or the steady leader, to
-// check that its messages still get through (rule J3).
 void own_turn_request_ack_due(struct engine *e, struct effects *fx)
 {
     probe_slow_link(e, fx);
-    bool renews = holds_lease(e) && is_linked(e);
-    if (renews && e->own_turn.request_ack_ns == NEVER) {
-        e->own_turn.request_ack_ns = next_ack_request_ns(e);
-    } else if (!renews && e->own_turn.state == OWN_TURN_IDLE) {
+
+    // The steady leader shares this timer, and needs it between its turns too.
+    if (holds_lease(e) && is_linked(e)) {
+        if (e->own_turn.request_ack_ns == NEVER) {
+            e->own_turn.request_ack_ns = next_ack_request_ns(e);
+        }
+    } else if (e->own_turn.state == OWN_TURN_IDLE) {
         e->own_turn.request_ack_ns = NEVER;
     }
+
     if (e->now_ns >= e->own_turn.request_ack_ns) {
         emit_ack_request(fx);
-        e->own_turn.request_ack_ns = e->now_ns + e->config.lease_ns / 4;
+        e->own_turn.request_ack_ns = e->now_ns + keepalive_ns(e) / 4; // in case it is lost
     }
 }
 
 int64_t own_turn_keepalive_end_ns(const struct engine *e)
 {
-    bool leads = holds_turn(e) || lease_needs_acks(e);
-    return e->config.lease_ns > 0 && leads ? e->own_turn.acked_ns + e->config.lease_ns : NEVER;
+    if (!link_has_acks(e)) {
+        return NEVER;
+    }
+    bool has_role = holds_turn(e) || lease_needs_acks(e);
+    return has_role ? acked_until_ns(e) : NEVER;
+}
+
+// --- From the beacon to the hold (rules W2, H2) --------------------------------------------------
+
+// Returns when the hold ends. The slack keeps it apart from the next hold, despite clock drift.
+static int64_t turn_end_ns(const struct engine *e)
+{
+    return e->turn.head.learned_ns + e->params.cycle_ns - params_slack_ns(&e->params);
+}
+
+// A timer tests this long before the regular next beacon that the process is awake, and may itself
+// be late by less than this (rule Y1).
+static int64_t awake_margin_ns(const struct engine *e)
+{
+    return e->params.gap_ns / 2;
+}
+
+static int64_t awake_test_ns(const struct engine *e)
+{
+    return e->beacons.last.at_ns + on_schedule_ns(e) - awake_margin_ns(e);
 }
 
 void own_turn_start_pending(struct engine *e, bool may_inherit)
@@ -131,130 +200,98 @@ void own_turn_start_pending(struct engine *e, bool may_inherit)
 
 void own_turn_become_successor(struct engine *e)
 {
-    if (e->own_turn.state == OWN_TURN_PENDING && e->own_turn.may_inherit &&
-        !e->own_turn.is_successor) {
-        e->own_turn.is_successor = true;
-        e->own_turn.request_ack_ns = e->config.lease_ns > 0 ? e->now_ns : NEVER;
+    if (e->own_turn.state != OWN_TURN_PENDING || !e->own_turn.may_inherit) {
+        return;
     }
+    if (e->own_turn.is_successor) {
+        return;
+    }
+    e->own_turn.is_successor = true;
+    // The hold now waits only for the beacon's acknowledgement.
+    e->own_turn.request_ack_ns = link_has_acks(e) ? e->now_ns : NEVER;
 }
 
-static void emit_slot_event(struct engine *e, struct effects *fx, enum event_type type)
+// Emits `tag` or `renew` for a hold that lasts until `end_ns`.
+static void grant_hold(struct engine *e, enum event_type type, int64_t end_ns, struct effects *fx)
 {
-    struct event *event = emit_event(fx, type);
-    event->slot = e->own_turn.hold_slot;
-    event->until_ns = e->own_turn.hold_end_ns;
-    event->value = head_value(e);
-}
-
-// Returns when this node's turn as leader ends.
-static int64_t turn_end_ns(const struct engine *e)
-{
-    return e->turn.head.learned_ns + e->params.cycle_ns - params_slack_ns(&e->params);
-}
-
-// Returns when a timer should verify that this process has not been suspended (rule Y1). That is
-// half the maximum latency before the next leader is due to announce itself, so that the timer may
-// be slightly late.
-static int64_t awake_ns(const struct engine *e)
-{
-    return e->beacons.last.at_ns + on_schedule_ns(e) - e->params.gap_ns / 2;
-}
-
-static void become_tagged(struct engine *e, struct effects *fx)
-{
-    bool renewed = e->own_turn.state == OWN_TURN_RENEWING;
-
-    set_state(e, OWN_TURN_HOLDING);
     e->own_turn.hold_slot = e->turn.slot;
-    e->own_turn.hold_end_ns = turn_end_ns(e);
-    e->own_turn.awake_ns = awake_ns(e);
-    e->own_turn.is_awake = false;
-    e->own_turn.request_ack_ns = next_ack_request_ns(e);
-    emit_slot_event(e, fx, renewed ? EVENT_RENEW : EVENT_TAG);
+    e->own_turn.hold_end_ns = end_ns;
+
+    struct event *event = emit_event(fx, type);
+    event->slot = e->turn.slot;
+    event->until_ns = end_ns;
+    event->value = head_value(e);
 }
 
 bool own_turn_may_inherit(const struct engine *e)
 {
-    return e->own_turn.state == OWN_TURN_PENDING && e->own_turn.is_successor &&
-           !value_is_null(head_value(e)) && !ack_is_stale(e) && beacon_is_acked(e);
+    if (e->own_turn.state != OWN_TURN_PENDING || !e->own_turn.is_successor) {
+        return false;
+    }
+    // Like any other hold, an inherited one needs a value and an acknowledged beacon.
+    return !value_is_null(head_value(e)) && beacon_is_acked(e);
 }
 
-// Makes this node lead at once after a hand-over, to fill the time until its own turn starts. The
-// two periods overlap slightly, so that a late timer does not interrupt its leadership.
 void own_turn_inherit(struct engine *e, struct effects *fx)
 {
-    if (own_turn_may_inherit(e) && e->now_ns >= e->suspend.quiet_until_ns) {
-        e->own_turn.state = OWN_TURN_RENEWING;
-        e->own_turn.hold_slot = e->turn.slot;
-        e->own_turn.hold_end_ns = e->own_turn.pending_end_ns + params_slack_ns(&e->params);
-        emit_slot_event(e, fx, EVENT_TAG);
+    bool is_pausing = e->now_ns < e->suspend.quiet_until_ns;
+    if (is_pausing || !own_turn_may_inherit(e)) {
+        return;
     }
+    // The inherited hold bridges the pending gap, and one slack more in case the timer is late.
+    e->own_turn.state = OWN_TURN_RENEWING;
+    grant_hold(e, EVENT_TAG, e->own_turn.pending_end_ns + params_slack_ns(&e->params), fx);
+}
+
+static void begin_hold(struct engine *e, struct effects *fx)
+{
+    enum event_type type = e->own_turn.state == OWN_TURN_RENEWING ? EVENT_RENEW : EVENT_TAG;
+    set_state(e, OWN_TURN_HOLDING);
+    grant_hold(e, type, turn_end_ns(e), fx);
+
+    e->own_turn.awake_ns = awake_test_ns(e);
+    e->own_turn.is_awake = false;
+    e->own_turn.request_ack_ns = next_ack_request_ns(e);
 }
 
 bool own_turn_resolve(struct engine *e, struct effects *fx)
 {
-    bool tagged = false;
     if (!turn_is_pending(e) || e->now_ns < e->own_turn.pending_end_ns) {
         return false;
     }
     assert(head_is_me(e));
+    // During a pause, a colliding beacon may still be waiting in the queue (rule J4).
     if (e->now_ns < e->suspend.quiet_until_ns) {
-        // Postpone the turn until queued messages are read (rule J4).
         e->own_turn.pending_end_ns = e->suspend.quiet_until_ns;
         return false;
     }
+
     if (value_is_null(head_value(e))) {
         own_turn_give_up(e, UNTAG_DISABLED, fx);
     } else if (e->now_ns >= turn_end_ns(e)) {
-        // This node's time as leader ran out before it could start, because timers fired late or
-        // the turn length was reduced.
+        // Late timers or a shortened cycle have left no time for the hold.
         own_turn_give_up(e, UNTAG_END, fx);
-    } else if (ack_is_stale(e) || !beacon_is_acked(e)) {
+    } else if (!beacon_is_acked(e)) {
         emit_note(fx, NOTE_NO_ACK, NAME_NONE);
         own_turn_give_up(e, UNTAG_LEASE, fx);
     } else {
-        become_tagged(e, fx);
-        tagged = true;
+        begin_hold(e, fx);
     }
-    turn_events_slot(e, holds_turn(e), fx);
-    return tagged;
-}
 
-// Ends this node's current turn as leader, but not a next turn that it has already announced. That
-// turn is then reported to the application as new leadership rather than as a renewal.
-void own_turn_end_hold(struct engine *e, enum untag_reason reason, struct effects *fx)
-{
-    bool is_pending = turn_is_pending(e);
-    int64_t pending_end_ns = e->own_turn.pending_end_ns;
-    own_turn_give_up(e, reason, fx);
-    if (is_pending) {
-        set_state(e, OWN_TURN_PENDING);
-        e->own_turn.pending_end_ns = pending_end_ns;
-    }
-}
-
-void own_turn_expire(struct engine *e, struct effects *fx)
-{
-    if (!holds_turn(e)) {
-        return;
-    }
-    if (ack_is_stale(e)) {
-        own_turn_give_up(e, UNTAG_LEASE, fx);
-    } else if (e->now_ns >= e->own_turn.hold_end_ns) {
-        // If the timer fired much too late, another node may already lead. Tell the application
-        // that leadership ended because the process was suspended.
-        bool overslept = e->now_ns - e->own_turn.hold_end_ns > params_slack_ns(&e->params);
-        own_turn_end_hold(e, overslept ? UNTAG_SUSPEND : UNTAG_END, fx);
-    }
+    bool holds = holds_turn(e);
+    turn_events_slot(e, holds, fx);
+    return holds;
 }
 
 void own_turn_note_awake(struct engine *e)
 {
     if (e->now_ns >= e->own_turn.awake_ns) {
-        e->own_turn.is_awake = e->now_ns - e->own_turn.awake_ns < e->params.gap_ns / 2;
+        e->own_turn.is_awake = e->now_ns - e->own_turn.awake_ns < awake_margin_ns(e);
         e->own_turn.awake_ns = NEVER;
     }
 }
+
+// --- The end of the turn -------------------------------------------------------------------------
 
 void own_turn_give_up(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
@@ -276,37 +313,68 @@ void own_turn_lose(struct engine *e, struct name by, struct effects *fx)
     set_state(e, OWN_TURN_IDLE);
 }
 
-// Steps down because another node has sent notice that it replaces this leader early. This node may
-// still be leading if the notice was overtaken by that node's leadership announcement, which then
-// looked like a regular change of leader (rule Y1).
+void own_turn_end_hold(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    bool was_pending = turn_is_pending(e);
+    int64_t pending_end_ns = e->own_turn.pending_end_ns;
+
+    own_turn_give_up(e, reason, fx);
+    if (was_pending) {
+        set_state(e, OWN_TURN_PENDING);
+        e->own_turn.pending_end_ns = pending_end_ns;
+    }
+}
+
+void own_turn_expire(struct engine *e, struct effects *fx)
+{
+    if (!holds_turn(e)) {
+        return;
+    }
+    if (ack_is_stale(e)) {
+        own_turn_give_up(e, UNTAG_LEASE, fx);
+    } else if (e->now_ns >= e->own_turn.hold_end_ns) {
+        // Beyond the slack, another node may be holding already. The application should know that.
+        bool has_overslept = e->now_ns - e->own_turn.hold_end_ns > params_slack_ns(&e->params);
+        own_turn_end_hold(e, has_overslept ? UNTAG_SUSPEND : UNTAG_END, fx);
+    }
+}
+
 void own_turn_superseded(struct engine *e, struct effects *fx)
 {
+    // The follower's beacon cannot be relied on to end the hold, because it may arrive late enough
+    // to look like the regular next one (rule Y1).
     if (holds_turn(e)) {
         own_turn_end_hold(e, UNTAG_HANDOVER, fx);
     }
 }
 
+// Whether the hold is still valid after a stall of the process.
+static bool hold_survives_stall(const struct engine *e)
+{
+    // An inherited hold depends on the pending turn, which is dropped.
+    if (e->own_turn.is_successor) {
+        return false;
+    }
+    return e->now_ns < e->own_turn.hold_end_ns && !ack_is_stale(e);
+}
+
 void own_turn_forget_pending(struct engine *e, struct effects *fx)
 {
-    bool is_over =
-        e->now_ns >= e->own_turn.hold_end_ns || ack_is_stale(e) || e->own_turn.is_successor;
-    if (holds_turn(e) && is_over) {
+    if (holds_turn(e) && !hold_survives_stall(e)) {
         own_turn_give_up(e, UNTAG_SUSPEND, fx);
     } else if (turn_is_pending(e)) {
-        int64_t end_ns = e->own_turn.hold_end_ns;
         set_state(e, holds_turn(e) ? OWN_TURN_HOLDING : OWN_TURN_IDLE);
-        e->own_turn.hold_end_ns = end_ns;
     }
 }
 
-// Ends this node's turn as leader sooner after the configured turn length was reduced, because the
-// other nodes now expect that.
 void own_turn_shorten(struct engine *e)
 {
-    if (holds_turn(e)) {
-        e->own_turn.hold_end_ns = earlier(e->own_turn.hold_end_ns, turn_end_ns(e));
-        if (e->own_turn.awake_ns != NEVER) {
-            e->own_turn.awake_ns = later(e->now_ns, awake_ns(e));
-        }
+    if (!holds_turn(e)) {
+        return;
+    }
+    // The other nodes schedule the next beacon by the new cycle.
+    e->own_turn.hold_end_ns = earlier(e->own_turn.hold_end_ns, turn_end_ns(e));
+    if (e->own_turn.awake_ns != NEVER) {
+        e->own_turn.awake_ns = later(e->now_ns, awake_test_ns(e));
     }
 }

@@ -1,74 +1,78 @@
 // SPDX-License-Identifier: MIT
-// The state machine of this node's turn as turn holder. The node announces itself as leader, waits
-// for competing announcements ("pending"), and then leads. A leader can also announce its next turn
-// while it still leads ("renewing").
+// This node's own turn, from its beacon to the end of its hold (rules W2, D2, H2), and the
+// acknowledgements on which a hold depends (rules J3, J6).
 #ifndef CORE_ELECTION_OWN_TURN_H
 #define CORE_ELECTION_OWN_TURN_H
 
 #include "core/base/engine_state.h"
 
 void own_turn_init(struct engine *e);
+
+// --- Acknowledgements ----------------------------------------------------------------------------
+
+// Records a new connection, which counts as an acknowledgement.
 void own_turn_link_up(struct engine *e);
 
-// Records the send time of a message, to detect a late acknowledgement (rule J6).
+// Records that a packet has been sent, so that a late acknowledgement is noticed (rule J6).
 void own_turn_await_ack(struct engine *e);
 
-// Notes the acknowledgement of a packet sent at `sent_ns` (rule J3). Returns true if a slow link
-// has recovered (rule J6).
+// Records the acknowledgement of the packet that was sent at `sent_ns` (rule J3). Returns true if a
+// slow link has thereby recovered (rule J6).
 bool own_turn_acked(struct engine *e, int64_t sent_ns);
 
-// When to test whether a slow connection has recovered; NEVER if it is not slow (rule J6).
+// Returns when to test whether a slow link has recovered, or NEVER if it is not slow (rule J6).
 int64_t own_turn_probe_ns(const struct engine *e);
 
-// Starts the wait for competing announcements after this node has announced itself as leader. Must
-// not be called during such a wait. With `may_inherit`, a hand-over from the previous leader ends
-// the wait early (rule H2).
-void own_turn_start_pending(struct engine *e, bool may_inherit);
-
-// Notes that the previous leader has named this node as successor (rule H2).
-void own_turn_become_successor(struct engine *e);
-
-bool own_turn_may_inherit(const struct engine *e);
-
-// Makes this node lead without waiting for competing announcements, if the previous leader chose it
-// as successor and the transport has acknowledged its own announcement.
-void own_turn_inherit(struct engine *e, struct effects *fx);
-
-// Ends this node's turn if its time is up or the keepalive has expired.
-void own_turn_expire(struct engine *e, struct effects *fx);
-
-// Decides whether this node becomes leader, once it has announced itself and waited for competing
-// announcements. Returns true if it starts or continues to lead.
-bool own_turn_resolve(struct engine *e, struct effects *fx);
-
-// Requests an acknowledgement from the link if one is due (rule J3).
+// Requests an acknowledgement if the turn, the steady leader's lease or a slow link needs one now.
 void own_turn_request_ack_due(struct engine *e, struct effects *fx);
 
-// Records whether the timer that detects a suspended process fired on time (rule Y1). Call for each
-// timer input. If it was late, another node may already lead, so this node steps down at the next
-// leadership announcement that it receives.
+// Returns when this node's roles end unless another acknowledgement arrives, or NEVER if none
+// depends on that (rule J3).
+int64_t own_turn_keepalive_end_ns(const struct engine *e);
+
+// --- From the beacon to the hold -----------------------------------------------------------------
+
+// Begins the pending gap. Call after sending a beacon, which a pending node must not do.
+// `may_inherit` is the result of handover_may_inherit() from before that beacon.
+void own_turn_start_pending(struct engine *e, bool may_inherit);
+
+// Records that the previous head has named this node as its successor (rule H2).
+void own_turn_become_successor(struct engine *e);
+
+// Whether this node is a pending successor that may inherit the rest of the previous turn now.
+bool own_turn_may_inherit(const struct engine *e);
+
+// Begins the inherited hold, if own_turn_may_inherit() allows it and this node does not pause.
+void own_turn_inherit(struct engine *e, struct effects *fx);
+
+// Decides about a pending turn whose gap has passed. Returns true if a hold begins or is renewed.
+bool own_turn_resolve(struct engine *e, struct effects *fx);
+
+// Records whether this process is awake shortly before the next beacon is due (rule Y1). Call for
+// each timer input.
 void own_turn_note_awake(struct engine *e);
+
+// --- The end of the turn -------------------------------------------------------------------------
+
+// Ends both the hold, with `untag`, and a pending turn.
 void own_turn_give_up(struct engine *e, enum untag_reason reason, struct effects *fx);
 
-// Ends this node's current turn as leader. A next turn that it has already announced is not
-// cancelled (rule D2).
-void own_turn_end_hold(struct engine *e, enum untag_reason reason, struct effects *fx);
-
-// Gives up this node's turn because the node `by` has won a leadership conflict.
+// Ends both the hold, with `detag`, and a pending turn, because the node `by` has won.
 void own_turn_lose(struct engine *e, struct name by, struct effects *fx);
 
-// Steps down because another node has sent notice that it replaces this leader early (rule W2).
+// Ends only the hold. A pending turn goes on, and then begins with `tag` instead of `renew`.
+void own_turn_end_hold(struct engine *e, enum untag_reason reason, struct effects *fx);
+
+// Ends the hold if its time or the keepalive has run out.
+void own_turn_expire(struct engine *e, struct effects *fx);
+
+// Ends the hold because another node has named this one in `follows` (rule W2).
 void own_turn_superseded(struct engine *e, struct effects *fx);
 
-// Call after the process was suspended. Withdraws this node's pending leadership announcement, and
-// steps down if its leadership has expired meanwhile (rule J4).
+// Drops a pending turn, and a hold that has run out. Call after a stall of the process (rule J4).
 void own_turn_forget_pending(struct engine *e, struct effects *fx);
 
-// Ends this node's turn as leader sooner if the configured turn length was reduced (rule V1).
+// Shortens the hold if new parameters have shortened the cycle (rule V1).
 void own_turn_shorten(struct engine *e);
-
-// When this node must stop leading unless another acknowledgement arrives; NEVER if the transport
-// has no keepalive or this node does not lead (rule J3).
-int64_t own_turn_keepalive_end_ns(const struct engine *e);
 
 #endif

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Emits events about turns, without duplicates: each new turn (invariant I5), the nodes that are
-// ready, and healed partitions.
+// The events that show the group's turns to the application: `slot`, `ping`, `good-node` and
+// `recover`. The events of this node's own hold come from own_turn.c.
 #ifndef CORE_ELECTION_TURN_EVENTS_H
 #define CORE_ELECTION_TURN_EVENTS_H
 
@@ -8,19 +8,18 @@
 
 void turn_events_init(struct engine *e);
 
-// Emits the "new turn" (`slot`) event when the current turn starts, unless it would duplicate the
-// previous event.
-void turn_events_slot(struct engine *e, bool is_led, struct effects *fx);
+// Emits `slot` for the current turn, unless that would repeat the last such event. `has_holder`
+// means that the head holds the turn.
+void turn_events_slot(struct engine *e, bool has_holder, struct effects *fx);
 
-// Tells the application that another node has become leader, with the events `ping` (who leads) and
-// `slot` (a new turn has begun). If this node has no tie-breaking value yet, also emits `good-node`
-// (the nodes that can lead).
+// Emits the events for a turn that this node has received, once its pending gap has passed: `ping`
+// if it has a holder, `slot`, and `good-node` if this node has no value.
 void turn_events_other_holder(struct engine *e, struct effects *fx);
 
-// Tells the application that a network partition has healed (`recover` event). `local` lists this
-// side's recent leaders, and `m` the other side's. Returns false if the rate limit of 8 events per
-// maximum latency suppressed the event.
-bool turn_events_recover(struct engine *e, const struct message *m, const struct ring *local,
+// Emits `recover` for a partition that has healed. `local` is this side's ring from before the
+// merge, and `message` has the other side's history. `is_replaced` means that this side's head has
+// been replaced. Returns false if the rate limit has suppressed the event.
+bool turn_events_recover(struct engine *e, const struct message *message, const struct ring *local,
                          bool is_replaced, struct effects *fx);
 
 #endif
