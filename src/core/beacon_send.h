@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Schedules and sends this node's beacons, the messages that announce its turns as leader
-// (rules D1, D2, W1, H2).
+// Sending this node's beacons, each of which begins a turn (rules D1, D2, W1, W2, H2).
 #ifndef CORE_BEACON_SEND_H
 #define CORE_BEACON_SEND_H
 
@@ -8,13 +7,13 @@
 
 void beacon_send_init(struct engine *e);
 
-// Recomputes when this node will announce its next turn as leader. Called in every engine step.
+// Computes when this node sends its next beacon. Call in every step, since any input may change it.
 void beacon_send_schedule(struct engine *e);
 
-// Announces this node's turn as leader if the scheduled time has come.
+// Sends the beacon if it is due.
 void beacon_send_due(struct engine *e, struct effects *fx);
 
-// Cancels the scheduled turn announcement, until beacon_send_schedule() is called again.
+// Cancels the next beacon, until beacon_send_schedule() is called again.
 void beacon_send_cancel(struct engine *e);
 
 #endif
