@@ -38,13 +38,13 @@ static void intern_history(struct engine *e, struct received_turn *h)
     bool has_new = ring_find(&h->history, NODE_UNKNOWN) >= 0;
     for (uint32_t i = 0; i < h->history.count; i++) {
         if (has_new) {
-            h->history.ids[i] = node_cache_intern(e, h->m->history.names[i]);
+            h->history.ids[i] = node_cache_intern(e, h->message->history.names[i]);
         } else {
             node_cache_touch(e, h->history.ids[i]);
         }
     }
     h->sender = h->history.ids[0];
-    h->before = ring_at(&h->history, 1);
+    h->predecessor = ring_at(&h->history, 1);
 }
 
 static void move_to_front(struct engine *e, node_id id)
@@ -127,7 +127,7 @@ static void follow_history(struct engine *e, struct received_turn *h, bool is_ne
             move_to_front(e, h->history.ids[i]);
         }
     }
-    record_head(e, h->m);
+    record_head(e, h->message);
     start_turn(e, is_new, fx);
 }
 
@@ -137,7 +137,7 @@ static void replace_ring(struct engine *e, struct received_turn *h, struct effec
     intern_history(e, h);
     e->turn.ring.count = 0;
     adopt_history(e, h);
-    record_head(e, h->m);
+    record_head(e, h->message);
     start_turn(e, true, fx);
 }
 
@@ -210,14 +210,14 @@ static void handle_duplicate(struct engine *e, const struct received_turn *h, st
         index_turn_begins(e, fx);
     }
     e->turn.head.was_read_promptly = e->now_ns >= e->suspend.backlog_until_ns;
-    e->turn.head.contents = message_content_hash(h->m);
+    e->turn.head.contents = message_content_hash(h->message);
 }
 
 // Starts another turn of the current leader (rule F4).
 static void repeat_turn(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
     move_to_front(e, h->sender);
-    record_head(e, h->m);
+    record_head(e, h->message);
     e->turn.head.is_repeat = true;
     start_turn(e, true, fx);
 }
@@ -248,14 +248,14 @@ static void yield_turn(struct engine *e, const struct received_turn *h,
 {
     bool is_beaten =
         result->is_merge || result->type == BEACON_WINS_COLLISION || result->type == HIST_ADOPTED;
-    if (result->ends_tag) {
+    if (result->ends_hold) {
         own_turn_end_hold(e, UNTAG_HANDOVER, fx);
     }
     if (!result->yields) {
         return;
     }
     if (is_beaten) {
-        own_turn_lose(e, h->m->history.names[0], fx);
+        own_turn_lose(e, h->message->history.names[0], fx);
     } else {
         own_turn_give_up(e, UNTAG_HANDOVER, fx);
     }
@@ -271,7 +271,7 @@ static void report_merge(struct engine *e, const struct received_turn *h, const 
     if (!is_ready(e) || ring_find(local, SELF) < 0) {
         return;
     }
-    if (turn_events_recover(e, h->m, local, is_replaced, fx)) {
+    if (turn_events_recover(e, h->message, local, is_replaced, fx)) {
         vers_introduce_again(e);
     }
     if (is_replaced && h->by_beacon) {
@@ -307,7 +307,7 @@ static void change_head(struct engine *e, struct received_turn *h,
         break;
     case BEACON_ONE_WAY:
         nodes_get(&e->nodes, h->sender)->one_way_ns = e->now_ns;
-        if (result->becomes_send_only) {
+        if (result->becomes_one_way) {
             mark_send_only(e, h->sender, fx);
         }
         break;
@@ -329,10 +329,10 @@ static void apply_result(struct engine *e, struct received_turn *h,
     store_value(&value, head_value(e));
     if (result->type != HIST_IGNORED) {
         bool is_on_schedule = result->is_on_schedule && result->type != BEACON_LOSES_COLLISION;
-        enum note note = result->becomes_send_only ? NOTE_SEND_ONLY
-                         : is_on_schedule          ? NOTE_ON_SCHEDULE
-                                                   : notes[result->type];
-        emit_note(fx, note, h->m->history.names[0]);
+        enum note note = result->becomes_one_way ? NOTE_SEND_ONLY
+                         : is_on_schedule        ? NOTE_ON_SCHEDULE
+                                                 : notes[result->type];
+        emit_note(fx, note, h->message->history.names[0]);
     }
     yield_turn(e, h, result, fx);
     change_head(e, h, result, fx);

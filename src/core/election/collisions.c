@@ -1,319 +1,413 @@
 // SPDX-License-Identifier: MIT
+// Decides whether a received beacon begins the next turn or collides with an earlier one, which of
+// two colliding beacons wins, and whether this node must yield its own turn.
+//
+// With a gap of 1.5 s, the turn of k is ending:
+//
+//   10.0 s   a sends a beacon with value 5 and history [a k], and is pending until 11.5 s.
+//   10.2 s   b has not received that yet, and sends value 7 and history [b k].
+//   10.9 s   a receives b's beacon, which ranks higher. a yields before its hold has begun (Y1).
+//   11.0 s   b receives a's beacon, which ranks lower. b stays pending, and holds from 11.7 s on.
+//
+// Each node ranks the two beacons by their contents alone (rule P1). A third node therefore ends
+// with the ring [b k] in either order of arrival (F2).
+//
+// The entry points are at the end of this file. They apply the rules in order.
 #include "collisions.h"
 
 #include "core/base/predicates.h"
+#include "one_way.h"
+#include "slot_times.h"
 
 #include <assert.h>
 #include <string.h>
 
-void collisions_read_history(const struct engine *e, const struct message *m,
-                             struct received_turn *h)
+void collisions_read_history(const struct engine *e, const struct message *message,
+                             struct received_turn *received)
 {
-    assert(m->history.count > 0);
-    h->m = m;
-    h->by_beacon = m->type == MESSAGE_PING;
-    h->history.count = (uint32_t)m->history.count;
-    for (uint32_t i = 0; i < h->history.count; i++) {
-        h->history.ids[i] = nodes_find(&e->nodes, m->history.names[i]);
+    assert(message->history.count > 0);
+    received->message = message;
+    received->by_beacon = message->type == MESSAGE_PING;
+    received->is_lone = message->history.count == 1;
+
+    received->history.count = (uint32_t)message->history.count;
+    for (uint32_t i = 0; i < received->history.count; i++) {
+        received->history.ids[i] = nodes_find(&e->nodes, message->history.names[i]);
     }
-    h->sender = h->history.ids[0];
-    h->before = ring_at(&h->history, 1);
+    received->sender = received->history.ids[0];
+    received->predecessor = ring_at(&received->history, 1);
 }
 
-static int64_t since_head_ns(const struct engine *e)
+static int64_t head_age_ns(const struct engine *e)
 {
     return e->now_ns - e->turn.head.learned_ns;
 }
 
-// --- Which of two turn announcements wins (rule P1) ----------------------------------------------
+// Whether no turn has begun for a whole period, so that the head says little about the group.
+static bool head_is_stale(const struct engine *e)
+{
+    return head_age_ns(e) > beacon_period_ns(e);
+}
+
+// --- Python nodes (rule X1) ----------------------------------------------------------------------
+
+// Whether the beacon is the first one of a Python node. Such a node sends without listening first,
+// so its beacon counts as a collision at any time in the turn.
+static bool is_python_start(const struct engine *e, const struct received_turn *received)
+{
+    return received->is_lone && is_python_node(e, received->sender);
+}
+
+// Whether the head's predecessor is a Python node that goes on, although it has had a gap to
+// receive the head's beacon. Such a node will not yield, so its beacon counts as the next turn.
+static bool python_refuses_head(const struct engine *e, const struct received_turn *received)
+{
+    if (!is_python_node(e, received->sender) || received->is_lone) {
+        return false;
+    }
+    return received->sender == ring_at(&e->turn.ring, 1) && head_age_ns(e) >= e->params.gap_ns;
+}
+
+// --- Which of two beacons ranks higher (rule P1) -------------------------------------------------
 
 struct beacon {
     struct value value;
-    bool lone; // the announcement names no earlier leaders
+    bool is_lone;
     struct name sender;
 };
 
-static struct beacon beacon_of(const struct message *m)
+static bool ranks_higher(const struct beacon *a, const struct beacon *b)
 {
-    return (struct beacon){m->value, m->history.count == 1, m->history.names[0]};
-}
-
-// Returns >0 if announcement `a` wins against `b`. The result depends only on their contents, so
-// all receivers choose the same winner.
-static int compare_beacons(const struct beacon *a, const struct beacon *b)
-{
-    bool has_value = !value_is_null(a->value);
-    if (has_value == value_is_null(b->value)) {
-        return has_value ? 1 : -1;
+    // 1. Only a beacon with a value gives a hold.
+    if (value_is_null(a->value) != value_is_null(b->value)) {
+        return value_is_null(b->value);
     }
-    if (a->lone != b->lone) {
-        return a->lone ? -1 : 1;
+    // 2. A lone beacon comes from a newcomer, which must not upset a running group.
+    if (a->is_lone != b->is_lone) {
+        return b->is_lone;
     }
+    // 3. The higher value wins.
     int order = value_compare(a->value, b->value);
-    return order != 0 ? order : name_compare(b->sender, a->sender);
+    if (order != 0) {
+        return order > 0;
+    }
+    // 4. Names are unique, so they break every tie.
+    return name_compare(a->sender, b->sender) < 0;
 }
 
-// Whether two leadership announcements conflict. They do if they are so close in time that the
-// second sender may not have seen the first. The exception is a second announcement that names the
-// first sender as its predecessor, and either comes at the regular time or was preceded by a
-// takeover notice (rule W2).
-static bool collides(const struct engine *e, const struct received_turn *h, int64_t since_ns,
-                     bool names_sender, int64_t next_ns)
+static bool beats_received(const struct engine *e, struct beacon beacon,
+                           const struct received_turn *received)
 {
-    bool is_announced = h->sender == e->turn.head.follower;
-    bool has_followed = names_sender && (is_announced || since_ns >= next_ns);
-    return since_ns < collision_window_ns(e) && !has_followed;
+    const struct message *message = received->message;
+    struct beacon rival = {message->value, received->is_lone, message->history.names[0]};
+
+    // A starting Python node skips step 2. Unless this node does too, both could win (rule X1).
+    if (is_python_start(e, received)) {
+        beacon.is_lone = rival.is_lone;
+    }
+    return ranks_higher(&beacon, &rival);
 }
 
-// Whether the sender is the previous leader, runs the Python implementation, and still claims
-// leadership although it has had time to learn of the new leader. Such a peer never steps down
-// (rule X1).
-static bool has_refused_head(const struct engine *e, const struct received_turn *h)
+// Whether step 2 of the ranking is left out between the head and the received turn.
+static bool skips_lone_step(const struct engine *e, const struct received_turn *received)
 {
-    return !nodes_get(&e->nodes, h->sender)->is_actord && h->sender == ring_at(&e->turn.ring, 1) &&
-           h->history.count > 1 && since_head_ns(e) >= e->params.gap_ns;
+    // A `hist` does not show whether the beacon was lone.
+    if (!received->by_beacon || !e->turn.head.by_beacon) {
+        return true;
+    }
+    // A sender that names the head has accepted its turn, and does not compete with it.
+    if (received->predecessor == head_id(e)) {
+        return false;
+    }
+    // The head may be a starting Python node, which skips that step (rule X1).
+    return e->turn.head.is_lone && is_python_node(e, head_id(e));
 }
 
-// Whether the sender runs the Python implementation and has just started, so that it names no
-// earlier leaders (rule X1). Python peers resolve a leadership conflict with such a node only by
-// tie-breaking value and name. This node must do the same, or there would be two leaders.
-static bool is_lone_python(const struct engine *e, const struct received_turn *h)
+static bool head_ranks_higher(const struct engine *e, const struct received_turn *received)
 {
-    return !nodes_get(&e->nodes, h->sender)->is_actord && h->history.count == 1;
+    struct beacon head = {head_value(e), e->turn.head.is_lone, nodes_name(&e->nodes, head_id(e))};
+    if (skips_lone_step(e, received)) {
+        head.is_lone = received->is_lone;
+    }
+    return beats_received(e, head, received);
 }
 
-// Whether `beacon` wins a leadership conflict against the received message.
-static bool is_better(const struct engine *e, struct beacon beacon, const struct received_turn *h)
+// --- Whether two beacons collide (rules Y1, F2) --------------------------------------------------
+
+// Whether the received beacon collides with the one that `first_sender` sent `age_ns` ago. From the
+// age `regular_ns` on, the next turn is due.
+static bool collides(const struct engine *e, const struct received_turn *received,
+                     node_id first_sender, int64_t age_ns, int64_t regular_ns)
 {
-    struct beacon other = beacon_of(h->m);
-    beacon.lone |= is_lone_python(e, h);
-    return compare_beacons(&beacon, &other) > 0;
+    // A beacon that arrives this late was sent after the first one had reached its sender.
+    if (age_ns >= collision_window_ns(e)) {
+        return false;
+    }
+    // A sender that follows the first beacon names it as predecessor.
+    if (received->predecessor != first_sender) {
+        return true;
+    }
+    // That name may stem from an earlier turn, though. The sender has followed this one if it has
+    // sent `follows` (W2), or if the next turn is due, which a short cycle allows this soon.
+    bool has_sent_follows = received->sender == e->turn.head.follower;
+    return !has_sent_follows && age_ns < regular_ns;
 }
 
-// --- Whether this node yields its turn (rule Y1) -------------------------------------------------
-
-// Whether this node's turn announcement `sent` conflicts with the received one and wins (rule F2).
-static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
-                        const struct received_turn *h)
+// Returns the age of the head's turn from which this node takes a beacon for the regular next one.
+static int64_t regular_age_ns(const struct engine *e)
 {
-    struct beacon local = {stored_value(&sent->value), sent->is_lone, e->config.name};
-    bool is_judged = is_lone_python(e, h) ||
-                     collides(e, h, e->now_ns - sent->at_ns, h->before == SELF, on_schedule_ns(e));
-    return is_judged && !has_refused_head(e, h) && is_better(e, local, h);
+    if (head_is_me(e)) {
+        return on_schedule_ns(e);
+    }
+    // The next sender may have received the head's beacon a gap before this node did.
+    return slot_times_regular_ns(&e->params) - e->params.gap_ns;
 }
 
-// Decides whether this node steps down because another node has announced itself as leader. A
-// leader may already have announced its next turn; the two turns are then checked separately, and
-// losing the next one ends both. Leadership that began early, through a hand-over, always ends
-// (rule H2).
-static void decide_yield(const struct engine *e, const struct received_turn *h,
-                         struct turn_verdict *result)
+static bool collides_with_head(const struct engine *e, const struct received_turn *received)
 {
-    bool is_pending = turn_is_pending(e), is_tagged = holds_turn(e);
-    bool keeps_last = (is_pending || is_tagged) && beats_other(e, &e->beacons.last, h);
-    const struct sent_beacon *held = is_pending ? &e->beacons.previous : &e->beacons.last;
-    bool inherits = e->own_turn.may_inherit;
-    bool is_in_time = is_tagged && !inherits && h->before == SELF && e->own_turn.is_awake &&
-                      e->now_ns - held->at_ns >= on_schedule_ns(e);
-    result->is_on_schedule = is_in_time && !is_pending;
-    if (is_pending) {
-        bool keeps_tag = !inherits && (is_in_time || beats_other(e, &e->beacons.previous, h));
-        result->yields = !keeps_last;
-        result->ends_tag = (is_tagged || inherits) && keeps_last && !keeps_tag;
-    } else if (is_tagged) {
-        result->yields = !is_in_time && !keeps_last;
+    // A `hist` does not show when the head's beacon was sent.
+    if (!e->turn.head.by_beacon) {
+        return false;
+    }
+    // Nor does a beacon that was read late (J4), but a lone sender has certainly missed it.
+    if (!e->turn.head.was_read_promptly && !received->is_lone) {
+        return false;
+    }
+    // After a turn that has ended early, the next beacon is meant to come early (H2).
+    if (e->handover.since_ns != NEVER) {
+        return false;
+    }
+    if (python_refuses_head(e, received)) {
+        return false;
+    }
+    return collides(e, received, head_id(e), head_age_ns(e), regular_age_ns(e));
+}
+
+// --- Whether this node yields (rule Y1) ----------------------------------------------------------
+//
+// Another node's beacon with a value ends this node's turn, with two exceptions.
+
+// Exception (a): the beacon collides with this node's beacon `sent`, and loses.
+static bool own_beacon_wins(const struct engine *e, const struct sent_beacon *sent,
+                            const struct received_turn *received)
+{
+    if (python_refuses_head(e, received)) {
+        return false;
+    }
+    bool is_collision = is_python_start(e, received) ||
+                        collides(e, received, SELF, e->now_ns - sent->at_ns, on_schedule_ns(e));
+    if (!is_collision) {
+        return false;
+    }
+    // The other nodes rank the beacon as it was sent, even if this node's value has changed since.
+    struct beacon own = {stored_value(&sent->value), sent->is_lone, e->config.name};
+    return beats_received(e, own, received);
+}
+
+// Exception (b): the beacon is the regular next one after `held`, through which this node holds the
+// turn. Its sender is pending until that hold has ended.
+static bool is_regular_next_turn(const struct engine *e, const struct sent_beacon *held,
+                                 const struct received_turn *received)
+{
+    if (received->predecessor != SELF) {
+        return false;
+    }
+    // If this process has slept, the beacon may be old, and its sender may be holding already.
+    if (!e->own_turn.is_awake) {
+        return false;
+    }
+    return e->now_ns - held->at_ns >= on_schedule_ns(e);
+}
+
+// Whether this node, whose pending turn goes on, must end a hold that it has beside that turn.
+static bool must_end_hold(const struct engine *e, const struct received_turn *received)
+{
+    // A third node's beacon ends an inherited hold, and also the right to inherit one (H2).
+    if (e->own_turn.may_inherit) {
+        return true;
+    }
+    if (!holds_turn(e)) {
+        return false;
+    }
+    // A renewing node holds through its previous beacon, which needs an exception of its own (D2).
+    const struct sent_beacon *held = &e->beacons.previous;
+    return !is_regular_next_turn(e, held, received) && !own_beacon_wins(e, held, received);
+}
+
+static void decide_yield(const struct engine *e, const struct received_turn *received,
+                         struct turn_verdict *verdict)
+{
+    const struct sent_beacon *last = &e->beacons.last;
+
+    if (turn_is_pending(e)) {
+        verdict->yields = !own_beacon_wins(e, last, received);
+        verdict->ends_hold = !verdict->yields && must_end_hold(e, received);
+    } else if (holds_turn(e)) {
+        verdict->is_on_schedule = is_regular_next_turn(e, last, received);
+        verdict->yields = !verdict->is_on_schedule && !own_beacon_wins(e, last, received);
     }
 }
 
-// --- The effect on the current turn (rules F1 to F6) ---------------------------------------------
+// --- What a beacon means for the ring (rules F1 to F4, F6) ---------------------------------------
 
-static bool is_ring_prefix(const struct engine *e, const struct received_turn *h)
+static bool is_start_of_ring(const struct engine *e, const struct ring *history)
 {
-    return h->history.count <= e->turn.ring.count &&
-           memcmp(h->history.ids, e->turn.ring.ids, h->history.count * sizeof *e->turn.ring.ids) ==
-               0;
+    return history->count <= e->turn.ring.count &&
+           memcmp(history->ids, e->turn.ring.ids, history->count * sizeof *history->ids) == 0;
 }
 
-// Whether the received message is a duplicate of the current leader's announcement (rule F4). Once
-// the leader has named a successor, even an identical message counts as a new announcement.
-static bool is_duplicate(const struct engine *e, const struct received_turn *h)
+// Whether a beacon from the head is a copy of the one that began its turn (rule F4).
+static bool is_duplicate(const struct engine *e, const struct received_turn *received)
 {
-    bool is_same = e->turn.head.by_beacon ? message_content_hash(h->m) == e->turn.head.contents
-                                          : is_ring_prefix(e, h);
-    return is_same && e->handover.successor == NODE_ABSENT && since_head_ns(e) < e->params.gap_ns;
+    // A copy arrives within a gap. A head that is alone sends equal beacons in every turn.
+    if (head_age_ns(e) >= e->params.gap_ns) {
+        return false;
+    }
+    // A head that has named a successor has ended its turn, so even an equal beacon is a new one.
+    if (e->handover.successor != NODE_ABSENT) {
+        return false;
+    }
+    // A `hist` about the turn may have overtaken the beacon.
+    if (!e->turn.head.by_beacon) {
+        return is_start_of_ring(e, &received->history);
+    }
+    return message_content_hash(received->message) == e->turn.head.contents;
 }
 
-// Whether the message comes from another network partition: its list of earlier leaders contains
-// neither of the last two leaders known here (rule F3).
-static bool is_merge(const struct engine *e, const struct received_turn *h)
+// Whether the turn comes from another partition (rule F3). A sender in this partition knows the
+// head, or at least the node before it.
+static bool is_merge(const struct engine *e, const struct received_turn *received)
 {
-    node_id head = e->turn.ring.ids[0], second = ring_at(&e->turn.ring, 1);
-    for (uint32_t i = 1; i < h->history.count; i++) {
-        if (h->history.ids[i] == head || h->history.ids[i] == second) {
+    node_id second = ring_at(&e->turn.ring, 1);
+    for (uint32_t i = 1; i < received->history.count; i++) {
+        node_id id = received->history.ids[i];
+        if (id == head_id(e) || id == second) {
             return false;
         }
     }
-    return h->sender != second;
+    return received->sender != second;
 }
 
-// Whether the received leadership announcement conflicts with the current leader's. Network delays
-// can make the regular next announcement seem early to other nodes. They therefore accept it up to
-// twice the maximum latency before the current leader's time is up.
-static bool collides_with_head(const struct engine *e, const struct received_turn *h)
+// Whether a beacon without a value may replace the head, although it gives no hold (rule F1).
+static bool may_replace_without_value(const struct engine *e, const struct received_turn *received)
 {
-    int64_t next_ns = head_is_me(e) ? on_schedule_ns(e) : e->params.cycle_ns - 2 * e->params.gap_ns;
-    bool is_judged = e->turn.head.was_read_promptly || h->history.count == 1;
-    return is_judged && !has_refused_head(e, h) && e->turn.head.by_beacon &&
-           e->handover.since_ns == NEVER &&
-           collides(e, h, since_head_ns(e), h->before == e->turn.ring.ids[0], next_ns);
-}
-
-static bool head_is_better(const struct engine *e, const struct received_turn *h)
-{
-    node_id id = e->turn.ring.ids[0];
-    struct beacon head = {head_value(e), e->turn.head.is_lone, nodes_name(&e->nodes, id)};
-    // Normally a leader that names earlier leaders beats one that does not. Skip that criterion if
-    // either leader is known only from a third node's report, because its own list is then unknown.
-    bool is_indirect = !h->by_beacon || !e->turn.head.by_beacon;
-    bool is_lone = head.lone && !nodes_get(&e->nodes, id)->is_actord && h->before != id;
-    if (is_indirect || is_lone) {
-        head.lone = h->history.count == 1;
+    // No hold is lost if the head has none, or if its turn is long over.
+    if (value_is_null(head_value(e)) || head_is_stale(e)) {
+        return true;
     }
-    return is_better(e, head, h);
+    // A sender that names the head has waited for it, but must not displace a pending turn.
+    return received->predecessor == head_id(e) && !turn_is_pending(e);
 }
 
-// Whether the sender is a newly started peer, running the Python implementation, whose claim to
-// leadership loses against the current leader. The leader then tells that peer who leads.
-static bool is_worse_python(const struct engine *e, const struct received_turn *h)
+// Whether the beacon is a Python node's first one, and loses to a head that is alive (rule X1).
+static bool is_losing_python_start(const struct engine *e, const struct received_turn *received)
 {
-    return is_lone_python(e, h) && since_head_ns(e) <= beacon_period_ns(e) && head_is_better(e, h);
+    return is_python_start(e, received) && !head_is_stale(e) && head_ranks_higher(e, received);
 }
 
-// Whether to ignore a leadership announcement from a node that is unable to lead (rule F1). Such an
-// announcement is accepted in two cases: no node leads; or it names the current leader as its
-// predecessor, and this node has no announcement of its own pending.
-static bool is_ignored(const struct engine *e, const struct received_turn *h)
-{
-    bool follows = h->before == e->turn.ring.ids[0] && !turn_is_pending(e);
-    return value_is_null(h->m->value) && !value_is_null(head_value(e)) && !follows &&
-           since_head_ns(e) <= beacon_period_ns(e);
-}
-
-// Whether the sender has announced itself as leader again sooner than usual. A node does that if it
-// believes that it is alone in the group (rule D2).
-static bool is_early(const struct engine *e, const struct received_turn *h)
-{
-    const struct node *node = nodes_get(&e->nodes, h->sender);
-    return node->beacon_ns != 0 &&
-           e->now_ns - node->beacon_ns < e->params.cycle_ns - e->params.gap_ns / 2;
-}
-
-// Whether the sender can send but not receive (rule F6). The evidence is that it keeps renewing its
-// leadership as if it were alone (rule D2), although this node has broadcast its own status. A
-// broadcast from before this node's last reconnect is no evidence, because the sender may have
-// restarted since. Neither is a received message that may be a network duplicate.
-static bool is_send_only(const struct engine *e, const struct received_turn *h)
-{
-    const struct node *node = nodes_get(&e->nodes, h->sender);
-    int64_t vers_sent_ns = node->vers_sent_ns, heard_ns = node->beacon_ns;
-    bool is_indirect = vers_sent_ns <= heard_ns - 2 * e->params.gap_ns &&
-                       vers_sent_ns > heard_ns - beacon_period_ns(e) &&
-                       vers_sent_ns > node->joined_ns &&
-                       vers_sent_ns >= e->minimum_waits.joined_ns &&
-                       (e->config.lease_ns == 0 || e->own_turn.acked_ns >= vers_sent_ns);
-    bool is_repeated = e->now_ns - heard_ns < e->params.gap_ns;
-    return is_ready(e) && h->history.count == 1 && node->is_early && is_indirect && !is_repeated;
-}
-
-// Whether a peer that was found unable to receive still behaves as if it were alone: it names no
-// other leaders and renews its leadership early (rule F6). A leader that knows of peers renews
-// after one turn length plus 2.7 maximum latencies; the threshold here is lower, to tolerate a busy
-// host.
-static bool is_still_send_only(const struct engine *e, const struct received_turn *h)
-{
-    const struct node *node = nodes_get(&e->nodes, h->sender);
-    int64_t waited_ns = e->params.cycle_ns + e->params.gap_ns;
-    return node->one_way_ns != 0 && h->history.count == 1 &&
-           e->now_ns - node->one_way_ns < waited_ns;
-}
-
+// Classifies a beacon whose sender is not the head. `yields` is the result of rule Y1.
 static enum turn_verdict_type classify_new_sender(const struct engine *e,
-                                                  const struct received_turn *h,
-                                                  struct turn_verdict *result)
+                                                  const struct received_turn *received, bool yields)
 {
-    result->is_merge = is_merge(e, h);
-    if (is_ignored(e, h)) {
-        result->is_merge = false;
+    if (value_is_null(received->message->value) && !may_replace_without_value(e, received)) {
         return BEACON_NO_VALUE;
     }
-    if (is_worse_python(e, h) && !result->yields) {
+    if (!yields && is_losing_python_start(e, received)) {
         return BEACON_LOSES_COLLISION;
     }
-    if (collides_with_head(e, h)) {
-        if (!head_is_better(e, h)) {
+    if (collides_with_head(e, received)) {
+        if (!head_ranks_higher(e, received)) {
             return BEACON_WINS_COLLISION;
         }
-        if (!head_is_me(e) || !result->yields) {
+        // A head that yields has no turn left to defend, so the sender's turn begins.
+        bool head_yields = head_is_me(e) && yields;
+        if (!head_yields) {
             return BEACON_LOSES_COLLISION;
         }
     }
-    return result->is_merge ? BEACON_MERGE : BEACON_NEXT_TURN;
+    return is_merge(e, received) ? BEACON_MERGE : BEACON_NEXT_TURN;
+}
+
+static bool replaces_head(enum turn_verdict_type type)
+{
+    return type == BEACON_NEXT_TURN || type == BEACON_MERGE || type == BEACON_WINS_COLLISION;
 }
 
 struct turn_verdict collisions_classify_beacon(const struct engine *e,
-                                               const struct received_turn *h)
+                                               const struct received_turn *received)
 {
-    struct turn_verdict result = {0};
-    bool is_head = h->sender == e->turn.ring.ids[0];
-    if (is_still_send_only(e, h)) {
-        result.type = BEACON_ONE_WAY;
-        return result;
+    const struct node *sender = nodes_get(&e->nodes, received->sender);
+    bool is_from_head = received->sender == head_id(e);
+    struct turn_verdict verdict = {0};
+
+    // A one-way node cannot yield, so following it would let it take every turn (F6). Its beacons
+    // are lone, because it learns no other names.
+    if (received->is_lone && one_way_persists(e, sender)) {
+        verdict.type = BEACON_ONE_WAY;
+        return verdict;
     }
-    if (is_head && is_duplicate(e, h)) {
-        result.type = BEACON_DUPLICATE;
-        return result;
+    if (is_from_head && is_duplicate(e, received)) {
+        verdict.type = BEACON_DUPLICATE;
+        return verdict;
     }
-    result.is_early = is_early(e, h);
-    result.becomes_send_only = result.is_early && is_send_only(e, h);
-    if (result.becomes_send_only) {
-        result.type = BEACON_ONE_WAY;
-        return result;
+    verdict.is_early = one_way_beacon_is_early(e, sender);
+    if (received->is_lone && verdict.is_early && one_way_is_proven(e, sender)) {
+        verdict.type = BEACON_ONE_WAY;
+        verdict.becomes_one_way = true;
+        return verdict;
     }
-    if (!value_is_null(h->m->value)) {
-        decide_yield(e, h, &result);
+
+    // Only a beacon with a value leads to a hold that could overlap with this node's (Y1).
+    if (!value_is_null(received->message->value)) {
+        decide_yield(e, received, &verdict);
     }
-    if (!is_head) {
-        result.type = classify_new_sender(e, h, &result);
-        // If another node has won the election, withdraw this node's own pending announcement. This
-        // applies even if neither node is able to lead.
-        bool is_moved = result.type == BEACON_NEXT_TURN || result.type == BEACON_MERGE ||
-                        result.type == BEACON_WINS_COLLISION;
-        result.yields |= is_moved && turn_is_pending(e);
-        return result;
+
+    if (is_from_head) {
+        verdict.type = BEACON_REPEAT_TURN;
+        return verdict;
     }
-    result.type = BEACON_REPEAT_TURN;
-    return result;
+    verdict.type = classify_new_sender(e, received, verdict.yields);
+    // The two sides of a partition have met even if this beacon is part of a collision.
+    verdict.is_merge = verdict.type != BEACON_NO_VALUE && is_merge(e, received);
+    // Only the head can be pending, so even a new head without a value ends a pending turn.
+    if (replaces_head(verdict.type) && turn_is_pending(e)) {
+        verdict.yields = true;
+    }
+    return verdict;
 }
 
-// Whether a peer's report of who leads shows that this node has lost the election to a competitor
-// whose announcement never arrived here (rule F5).
-static bool reveals_lost_collision(const struct engine *e, const struct received_turn *h)
+// --- What a `hist` means for the ring (rule F5) --------------------------------------------------
+
+// Whether this node's pending beacon has lost a collision with a beacon that never arrived here.
+static bool reveals_lost_collision(const struct engine *e, const struct received_turn *received)
 {
-    bool follows_the_same = h->before == ring_at(&e->turn.ring, 1) &&
-                            (h->before != NODE_ABSENT || !e->turn.head.is_repeat);
-    return turn_is_pending(e) && head_is_me(e) && follows_the_same && !head_is_better(e, h);
+    if (!turn_is_pending(e) || !head_is_me(e)) {
+        return false;
+    }
+    // Two beacons that compete for one slot have the same predecessor.
+    if (received->predecessor != ring_at(&e->turn.ring, 1)) {
+        return false;
+    }
+    // A repeated turn follows this node's own, although a ring of one name cannot show that.
+    if (received->is_lone && e->turn.head.is_repeat) {
+        return false;
+    }
+    return !head_ranks_higher(e, received);
 }
 
-struct turn_verdict collisions_classify_hist(const struct engine *e, const struct received_turn *h)
+struct turn_verdict collisions_classify_hist(const struct engine *e,
+                                             const struct received_turn *received)
 {
-    struct turn_verdict result = {.type = HIST_IGNORED};
-    if (h->sender == e->turn.ring.ids[0]) {
-        return result;
+    struct turn_verdict verdict = {.type = HIST_IGNORED};
+    if (received->sender == head_id(e)) {
+        return verdict;
     }
-    result.is_merge = is_merge(e, h);
-    result.yields = reveals_lost_collision(e, h);
-    if (since_head_ns(e) > beacon_period_ns(e) || result.yields) {
-        result.type = HIST_ADOPTED;
+
+    verdict.is_merge = is_merge(e, received);
+    verdict.yields = reveals_lost_collision(e, received);
+    // A `hist` may be out of date, so it replaces only a head that is beaten or stale.
+    if (verdict.yields || head_is_stale(e)) {
+        verdict.type = HIST_ADOPTED;
     }
-    return result;
+    return verdict;
 }

@@ -1,65 +1,56 @@
 // SPDX-License-Identifier: MIT
-// Resolves conflicts between leaders: decides what a received message about who leads means for the
-// current turn (rules Y1, P1, F1 to F6). Changes no state; beacon_recv.c applies the result.
+// Collisions: the verdict on a received beacon or `hist` (rules P1, Y1, F1 to F6). These functions
+// change no state; beacon_recv.c applies the verdict.
 #ifndef CORE_ELECTION_COLLISIONS_H
 #define CORE_ELECTION_COLLISIONS_H
 
 #include "core/base/engine_state.h"
 
-// A received message that says who leads, either from the leader itself or from a third node. The
-// names of the recent leaders are converted to node ids; unknown names become NODE_UNKNOWN.
+// A turn that this node has learned of: from its sender's beacon, or from any node's `hist`.
 struct received_turn {
-    const struct message *m;
+    const struct message *message;
     bool by_beacon;
-    // the leader named in the message, and the previous one (or NODE_ABSENT)
-    node_id sender, before;
-    struct ring history;
+    bool is_lone;        // the history has only one name
+    node_id sender;      // the history's first name, even if another node has sent the `hist`
+    node_id predecessor; // its second name, or NODE_ABSENT
+    struct ring history; // a name that is not in the node table becomes NODE_UNKNOWN
 };
 
-// What a received message means for the current turn. All types except HIST_IGNORED are logged.
 enum turn_verdict_type {
-    BEACON_DUPLICATE,   // a duplicate of the current leader's announcement (rule F4)
-    BEACON_REPEAT_TURN, // the current leader leads for another turn (rule F4)
-    BEACON_NEXT_TURN,   // the next turn, possibly after turns that this node missed (rules F1, F3)
-    BEACON_MERGE,       // a turn from another partition (rules F1, F3)
-    // Two nodes announced a turn at the same time, and the current leader wins (rule F2).
-    BEACON_LOSES_COLLISION,
-    // Two nodes announced a turn at the same time, and the sender of this message wins (rule F2).
-    BEACON_WINS_COLLISION,
-    // Ignored: the sender is unable to lead, and is not next in line (rule F1).
-    BEACON_NO_VALUE,
-    BEACON_ONE_WAY, // ignored: the sender cannot receive (rule F6)
-    HIST_IGNORED,   // a third node's report of who leads is redundant or outdated (rule F5)
-    // A peer reports a different leader, and this node accepts the report: either it has seen no
-    // new leader for a long time, or the reported leader beats this node (rule F5).
-    HIST_ADOPTED,
+    BEACON_DUPLICATE,       // a copy of the head's beacon (rule F4)
+    BEACON_REPEAT_TURN,     // the head takes another turn (rule F4)
+    BEACON_NEXT_TURN,       // possibly after turns that this node has missed (rules F1, F3)
+    BEACON_MERGE,           // the next turn, from another partition (rule F3)
+    BEACON_LOSES_COLLISION, // the head stays (rule F2)
+    BEACON_WINS_COLLISION,  // the sender replaces the head within the same slot (rule F2)
+    BEACON_NO_VALUE,        // ignored, because its sender cannot hold the turn (rule F1)
+    BEACON_ONE_WAY,         // ignored, because its sender receives nothing (rule F6)
+    HIST_IGNORED,           // the ring stays as it is (rule F5)
+    HIST_ADOPTED,           // the history replaces the ring (rule F5)
 };
 
 struct turn_verdict {
     enum turn_verdict_type type;
-    bool yields; // this node gives up its turn (rule Y1)
-    // This node must stop leading now, but may lead again in the next turn, which it has already
-    // announced (rule Y1).
-    bool ends_tag;
-    // The next leader announced itself at the regular time, so this node need not step down early
-    // (rule Y1).
-    bool is_on_schedule;
-    // A network partition has healed: neither side knew the other's leader (rule F3).
-    bool is_merge;
-    bool becomes_send_only; // the message shows that its sender cannot receive (rule F6)
-    // The sender announced its next turn early, which shows that it believes it is alone.
-    bool is_early;
+
+    // What becomes of this node's own turn (rule Y1):
+    bool yields;         // it ends, whether it is pending or held
+    bool ends_hold;      // the hold ends, but the pending turn goes on
+    bool is_on_schedule; // the hold runs to its end, because the beacon is the regular next one
+
+    // What the message shows about its sender:
+    bool is_merge;        // it comes from another partition (rule F3)
+    bool is_early;        // it renews its turn as if it were alone (rule D2)
+    bool becomes_one_way; // it receives nothing, which was not known before (rule F6)
 };
 
-// Converts the names in `m` to node ids in `h`, which keeps a pointer to `m`.
-void collisions_read_history(const struct engine *e, const struct message *m,
-                             struct received_turn *h);
+// Fills `received` from a beacon or `hist`. The message must outlive `received`.
+void collisions_read_history(const struct engine *e, const struct message *message,
+                             struct received_turn *received);
 
-// These functions decide how a received message about who leads affects the current leader. The
-// first handles a leader's own announcement, the second a third node's report. The local list of
-// recent leaders must not be empty.
+// These functions return the verdict on a beacon and on a `hist`. The ring must not be empty.
 struct turn_verdict collisions_classify_beacon(const struct engine *e,
-                                               const struct received_turn *h);
-struct turn_verdict collisions_classify_hist(const struct engine *e, const struct received_turn *h);
+                                               const struct received_turn *received);
+struct turn_verdict collisions_classify_hist(const struct engine *e,
+                                             const struct received_turn *received);
 
 #endif

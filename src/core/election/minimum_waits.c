@@ -21,7 +21,7 @@ void minimum_waits_start(struct engine *e)
 void minimum_waits_note_beacon(struct engine *e, const struct received_turn *h)
 {
     bool counts = h->by_beacon && h->sender != SELF && h->sender != NODE_UNKNOWN;
-    if (!counts || value_is_null(h->m->value)) {
+    if (!counts || value_is_null(h->message->value)) {
         return;
     }
     if (e->minimum_waits.last.who != h->sender) {
