@@ -1,4 +1,15 @@
 // SPDX-License-Identifier: MIT
+// Decides how a received beacon or `hist` changes the ring (rules F1 to F6). election/collisions.c
+// gives the verdict on the message, and beacon_recv_handle() applies it.
+//
+// A history repairs the ring of a node that has missed beacons (F3). On the ring [b a]:
+//
+//   history   new ring
+//   [c b a]   [c b a]     the regular case: c follows b
+//   [d c b]   [d c b a]   this node has missed the beacon of c
+//   [c]       [c b a]     a lone beacon adds only its sender
+//   [y x]     [y x b a]   a history without the head replaces the ring, and the old ring fills it
+//   up
 #include "beacon_recv.h"
 
 #include "core/base/effects.h"
@@ -24,51 +35,92 @@ void beacon_recv_init(struct engine *e)
     e->turn.pending_end_ns = NEVER;
 }
 
+// --- Changing the ring ---------------------------------------------------------------------------
+
 static uint32_t ring_size(const struct engine *e)
 {
     return (uint32_t)params_ring_size(&e->params);
 }
 
-// --- Updating the turn order ---------------------------------------------------------------------
-
-// Adds the received names of recent leaders to the node table. Adding one name may evict another
-// and reuse its id, so all names are looked up again afterwards.
-static void intern_history(struct engine *e, struct received_turn *h)
+// Marks the nodes of the history as seen, and adds the unknown ones to the node table.
+static void intern_history(struct engine *e, struct received_turn *received)
 {
-    bool has_new = ring_find(&h->history, NODE_UNKNOWN) >= 0;
-    for (uint32_t i = 0; i < h->history.count; i++) {
-        if (has_new) {
-            h->history.ids[i] = node_cache_intern(e, h->message->history.names[i]);
+    struct ring *history = &received->history;
+
+    // Adding one name may evict another and reuse its id, so all names are then looked up again.
+    bool has_unknown = ring_find(history, NODE_UNKNOWN) >= 0;
+    for (uint32_t i = 0; i < history->count; i++) {
+        if (has_unknown) {
+            history->ids[i] = node_cache_intern(e, received->message->history.names[i]);
         } else {
-            node_cache_touch(e, h->history.ids[i]);
+            node_cache_touch(e, history->ids[i]);
         }
     }
-    h->sender = h->history.ids[0];
-    h->predecessor = ring_at(&h->history, 1);
+    received->sender = history->ids[0];
+    received->predecessor = ring_at(history, 1);
 }
 
+// Makes the node the head (rule F1), and saves what undo_turn() needs.
 static void move_to_front(struct engine *e, node_id id)
 {
     e->turn.previous_ring = e->turn.ring;
     schedule_save_entry(e);
+
     schedule_note_entry(e, id, ring_find(&e->turn.ring, id) >= 0);
     ring_move_to_front(&e->turn.ring, id, ring_size(e));
 }
 
-// Restores the previous list of recent leaders, because the current leader has lost against a node
-// that claimed leadership at the same time (rule F2).
+// Takes back the head's turn, whose beacon has lost a collision (rule F2).
 static void undo_turn(struct engine *e)
 {
     e->turn.ring = e->turn.previous_ring;
     schedule_restore_entry(e);
 }
 
-// Starts a leader's turn. `is_new` is false if two nodes claimed the same turn and the winner now
-// replaces the loser; the turn counter then does not advance.
-static void start_turn(struct engine *e, bool is_new, struct effects *fx)
+// Makes the history the ring, and fills it up from the old ring (rule F3).
+static void adopt_history(struct engine *e, const struct received_turn *received)
+{
+    struct ring old_ring = e->turn.ring;
+    e->turn.ring = received->history;
+    ring_truncate(&e->turn.ring, ring_size(e));
+    ring_fill(&e->turn.ring, &old_ring, ring_size(e));
+    schedule_assume_entry(e, received->sender);
+
+    // If the new head loses a collision, the rest of its ring remains.
+    struct ring *previous = &e->turn.previous_ring;
+    previous->count = e->turn.ring.count - 1;
+    memcpy(previous->ids, e->turn.ring.ids + 1, previous->count * sizeof *previous->ids);
+}
+
+// --- Beginning a turn ----------------------------------------------------------------------------
+
+// Whether the message of this step is fresh. After a stall, it may have waited in a queue (J4).
+static bool is_read_promptly(const struct engine *e)
+{
+    return e->now_ns >= e->suspend.backlog_until_ns;
+}
+
+// Stores what later beacons are compared with, and starts the head's pending gap.
+static void record_head(struct engine *e, const struct received_turn *received)
+{
+    struct head *head = &e->turn.head;
+    head->by_beacon = received->by_beacon;
+    head->is_lone = received->is_lone;
+    head->was_read_promptly = received->by_beacon && is_read_promptly(e);
+    head->is_repeat = false;
+    head->contents = message_content_hash(received->message);
+    store_value(&head->value, received->message->value);
+
+    e->turn.pending_end_ns = e->now_ns + e->params.gap_ns;
+}
+
+// Starts the turn of the ring's new head. `is_new_slot` is false for the winner of a collision,
+// which takes the loser's slot.
+static void start_turn(struct engine *e, bool is_new_slot, struct effects *fx)
 {
     e->turn.head.follower = NODE_ABSENT;
-    if (is_new) {
+    if (is_new_slot) {
+        // A late turn casts doubt on the nodes that were scheduled before it (rules H4, E1).
         doubt_turn_begins(e);
         node_id silent = schedule_count_miss(e);
         if (silent != NODE_ABSENT) {
@@ -76,108 +128,81 @@ static void start_turn(struct engine *e, bool is_new, struct effects *fx)
         }
         e->turn.slot++;
     }
+
     e->turn.head.learned_ns = e->now_ns;
     schedule_begin_turn(e);
     handover_new_turn(e);
-    hist_send_cancel(e);
+    hist_send_cancel(e); // a scheduled `hist` was about the old turn
     index_turn_begins(e, fx);
 }
 
-static void record_head(struct engine *e, const struct message *m)
-{
-    struct head *head = &e->turn.head;
-    head->by_beacon = m->type == MESSAGE_PING;
-    head->is_lone = m->history.count == 1;
-    head->was_read_promptly = head->by_beacon && e->now_ns >= e->suspend.backlog_until_ns;
-    head->is_repeat = false;
-    head->contents = message_content_hash(m);
-    store_value(&head->value, m->value);
-    e->turn.pending_end_ns = e->now_ns + e->params.gap_ns;
-}
-
-// Replaces the local list of recent leaders with the received one, followed by the local entries
-// that the received list lacks.
-static void adopt_history(struct engine *e, const struct received_turn *h)
-{
-    struct ring rest = e->turn.ring;
-    e->turn.ring = h->history;
-    ring_truncate(&e->turn.ring, ring_size(e));
-    ring_fill(&e->turn.ring, &rest, ring_size(e));
-    schedule_assume_entry(e, h->sender);
-    e->turn.previous_ring.count = e->turn.ring.count - 1;
-    memcpy(e->turn.previous_ring.ids, e->turn.ring.ids + 1,
-           e->turn.previous_ring.count * sizeof *e->turn.previous_ring.ids);
-}
-
-// Updates the local list of recent leaders from a received one (rule F3). If the received list
-// contains the leader known here, the leaders after it are added, oldest first. If it names only
-// its sender, the sender is added. Any other list replaces the local one.
-static void follow_history(struct engine *e, struct received_turn *h, bool is_new,
+// Begins the sender's turn, and updates the ring from its history (rule F3).
+static void follow_history(struct engine *e, struct received_turn *received, bool is_new_slot,
                            struct effects *fx)
 {
-    int depth = ring_find(&h->history, ring_at(&e->turn.ring, 0));
-    intern_history(e, h);
-    if (depth < 0 && h->history.count > 1) {
-        adopt_history(e, h);
+    // Each name ahead of this node's head in the history stands for one turn since.
+    int turns = ring_find(&received->history, ring_at(&e->turn.ring, 0));
+    intern_history(e, received);
+
+    if (turns > 1) {
+        schedule_missed_turns(e);
+        for (int i = turns - 1; i >= 0; i--) {
+            move_to_front(e, received->history.ids[i]);
+        }
+    } else if (turns >= 0 || received->is_lone) {
+        move_to_front(e, received->sender);
     } else {
-        if (depth > 1) {
-            schedule_missed_turns(e);
-        }
-        for (uint32_t i = depth > 1 ? (uint32_t)depth : 1; i-- > 0;) {
-            move_to_front(e, h->history.ids[i]);
-        }
+        adopt_history(e, received);
     }
-    record_head(e, h->message);
-    start_turn(e, is_new, fx);
+    record_head(e, received);
+    start_turn(e, is_new_slot, fx);
 }
 
-// Discards the local list of recent leaders and adopts the sender's.
-static void replace_ring(struct engine *e, struct received_turn *h, struct effects *fx)
+// Begins the sender's turn with its history as the ring. Nothing of the old ring remains.
+static void replace_ring(struct engine *e, struct received_turn *received, struct effects *fx)
 {
-    intern_history(e, h);
+    intern_history(e, received);
     e->turn.ring.count = 0;
-    adopt_history(e, h);
-    record_head(e, h->message);
+    adopt_history(e, received);
+    record_head(e, received);
     start_turn(e, true, fx);
 }
 
-// Records when the sender announced its turn, which helps to detect a node that can send but not
-// receive (rule F6). A repeat within the maximum latency is ignored as a duplicate.
-static void note_beacon(struct engine *e, const struct received_turn *h,
-                        const struct turn_verdict *result)
+// Begins another turn of the head (rule F4).
+static void repeat_turn(struct engine *e, const struct received_turn *received, struct effects *fx)
 {
-    struct node *node = nodes_get(&e->nodes, h->sender);
-    if (e->now_ns - node->beacon_ns >= e->params.gap_ns) {
-        node->beacon_ns = e->now_ns;
-        node->is_early = result->is_early;
-        node->vers_sent_ns = is_ready(e) ? e->vers.last_vers_ns : LONG_AGO_NS;
-    }
+    move_to_front(e, received->sender);
+    record_head(e, received);
+    e->turn.head.is_repeat = true;
+    start_turn(e, true, fx);
 }
 
-void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct effects *fx)
+// Restarts the timers of the head's turn at a copy of its beacon (rule F4).
+static void handle_duplicate(struct engine *e, const struct received_turn *received,
+                             struct effects *fx)
 {
-    struct received_turn h;
-    collisions_read_history(e, m, &h);
-    if (!h.by_beacon) {
-        // Another node, not the leader, has answered this node's join message. The peers will not
-        // let this node join the ring before the next turn.
-        schedule_self_joined(e, e->turn.slot + 1);
+    struct head *head = &e->turn.head;
+    bool was_known_by_hist = !head->by_beacon;
+
+    head->learned_ns = e->now_ns;
+    head->by_beacon = true;
+    // Only a turn that is known from its beacon must bring a member list (rule S2).
+    if (was_known_by_hist) {
+        index_turn_begins(e, fx);
     }
-    replace_ring(e, &h, fx);
-    if (h.by_beacon) {
-        note_beacon(e, &h, &(struct turn_verdict){0});
-    }
-    minimum_waits_note_beacon(e, &h);
+    head->was_read_promptly = is_read_promptly(e);
+    head->contents = message_content_hash(received->message);
 }
 
 void beacon_recv_begin_own_turn(struct engine *e, struct effects *fx)
 {
-    bool again = head_is_me(e);
+    struct head *head = &e->turn.head;
+    head->is_repeat = head_is_me(e);
+    head->by_beacon = head->was_read_promptly = true;
+    store_value(&head->value, offered_value(e));
+    e->turn.pending_end_ns = NEVER; // own_turn.c times this node's own pending gap
+
     move_to_front(e, SELF);
-    e->turn.head.by_beacon = e->turn.head.was_read_promptly = true;
-    e->turn.head.is_repeat = again;
-    store_value(&e->turn.head.value, offered_value(e));
-    e->turn.pending_end_ns = NEVER;
     start_turn(e, true, fx);
 }
 
@@ -186,45 +211,24 @@ void beacon_recv_own_beacon_sent(struct engine *e)
     e->turn.head.is_lone = e->beacons.last.is_lone;
 }
 
-// --- Applying a conflict result ------------------------------------------------------------------
+// --- One-way nodes (rule F6) ---------------------------------------------------------------------
 
-static const enum note notes[] = {
-    [BEACON_DUPLICATE] = NOTE_DUPLICATE,
-    [BEACON_REPEAT_TURN] = NOTE_REPEAT_TURN,
-    [BEACON_NEXT_TURN] = NOTE_NEXT_TURN,
-    [BEACON_MERGE] = NOTE_MERGE,
-    [BEACON_LOSES_COLLISION] = NOTE_COLLISION_WON,
-    [BEACON_WINS_COLLISION] = NOTE_COLLISION_LOST,
-    [BEACON_NO_VALUE] = NOTE_NO_VALUE,
-    [BEACON_ONE_WAY] = NOTE_STILL_SEND_ONLY,
-    [HIST_ADOPTED] = NOTE_HIST_ADOPTED,
-};
-
-static void handle_duplicate(struct engine *e, const struct received_turn *h, struct effects *fx)
+// Stores the evidence by which election/one_way.c judges the sender's next beacon.
+static void note_beacon(struct engine *e, node_id id, bool is_early)
 {
-    // True if, until now, this node knew of the current leader only from a third node's report.
-    bool is_first = !e->turn.head.by_beacon;
-    e->turn.head.learned_ns = e->now_ns;
-    e->turn.head.by_beacon = true;
-    if (is_first) {
-        index_turn_begins(e, fx);
+    struct node *sender = nodes_get(&e->nodes, id);
+    // Within a gap, the beacon may be the network's copy of the last one.
+    if (e->now_ns - sender->beacon_ns < e->params.gap_ns) {
+        return;
     }
-    e->turn.head.was_read_promptly = e->now_ns >= e->suspend.backlog_until_ns;
-    e->turn.head.contents = message_content_hash(h->message);
+    sender->beacon_ns = e->now_ns;
+    sender->is_early = is_early;
+    // The `vers` of a node that is not ready leaves the sender alone (D2), so it is no evidence.
+    sender->vers_sent_ns = is_ready(e) ? e->vers.last_vers_ns : LONG_AGO_NS;
 }
 
-// Starts another turn of the current leader (rule F4).
-static void repeat_turn(struct engine *e, const struct received_turn *h, struct effects *fx)
-{
-    move_to_front(e, h->sender);
-    record_head(e, h->message);
-    e->turn.head.is_repeat = true;
-    start_turn(e, true, fx);
-}
-
-// Marks a node as able to send but not to receive. If that node is the current leader, a takeover
-// is started (rule F6).
-static void mark_send_only(struct engine *e, node_id id, struct effects *fx)
+// Treats a node that has proved to be one-way as gone.
+static void mark_one_way(struct engine *e, node_id id, struct effects *fx)
 {
     failure_detector_one_way(e, id, fx);
     if (ring_at(&e->turn.ring, 0) == id) {
@@ -232,7 +236,7 @@ static void mark_send_only(struct engine *e, node_id id, struct effects *fx)
     }
 }
 
-static void clear_send_only(struct engine *e, node_id id, struct effects *fx)
+static void clear_one_way(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
     if (node->one_way_ns != 0) {
@@ -241,152 +245,203 @@ static void clear_send_only(struct engine *e, node_id id, struct effects *fx)
     }
 }
 
-// Ends this node's turn as leader, or cancels the turn that it has announced, if the other node's
-// announcement takes precedence (rule Y1).
-static void yield_turn(struct engine *e, const struct received_turn *h,
-                       const struct turn_verdict *result, struct effects *fx)
+void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx)
 {
-    bool is_beaten =
-        result->is_merge || result->type == BEACON_WINS_COLLISION || result->type == HIST_ADOPTED;
-    if (result->ends_hold) {
+    // The evidence was about the node's previous process or connection.
+    clear_one_way(e, id, fx);
+    struct node *node = nodes_get(&e->nodes, id);
+    node->joined_ns = e->now_ns;
+    node->is_early = false;
+}
+
+void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx)
+{
+    // A node that has stopped sending beacons could never show by one that it has recovered. It
+    // cannot become a second turn holder either.
+    if (e->now_ns - nodes_get(&e->nodes, id)->one_way_ns > beacon_period_ns(e)) {
+        clear_one_way(e, id, fx);
+    }
+}
+
+// --- Applying a verdict --------------------------------------------------------------------------
+
+// Returns the log's note for a verdict other than HIST_IGNORED. A note about a collision takes the
+// view of the head, so it is the opposite of the received beacon's result.
+static enum note note_of(const struct turn_verdict *verdict)
+{
+    static const enum note notes[] = {
+        [BEACON_DUPLICATE] = NOTE_DUPLICATE,
+        [BEACON_REPEAT_TURN] = NOTE_REPEAT_TURN,
+        [BEACON_NEXT_TURN] = NOTE_NEXT_TURN,
+        [BEACON_MERGE] = NOTE_MERGE,
+        [BEACON_LOSES_COLLISION] = NOTE_COLLISION_WON,
+        [BEACON_WINS_COLLISION] = NOTE_COLLISION_LOST,
+        [BEACON_NO_VALUE] = NOTE_NO_VALUE,
+        [BEACON_ONE_WAY] = NOTE_STILL_SEND_ONLY,
+        [HIST_ADOPTED] = NOTE_HIST_ADOPTED,
+    };
+    if (verdict->becomes_one_way) {
+        return NOTE_SEND_ONLY;
+    }
+    if (verdict->is_on_schedule && verdict->type != BEACON_LOSES_COLLISION) {
+        return NOTE_ON_SCHEDULE;
+    }
+    return notes[verdict->type];
+}
+
+// Ends as much of this node's own turn as the verdict demands (rule Y1).
+static void yield_turn(struct engine *e, const struct received_turn *received,
+                       const struct turn_verdict *verdict, struct effects *fx)
+{
+    if (verdict->ends_hold) {
         own_turn_end_hold(e, UNTAG_HANDOVER, fx);
     }
-    if (!result->yields) {
+    if (!verdict->yields) {
         return;
     }
+
+    // The application learns whether a rival has beaten this node (`detag`), or the next turn has
+    // merely begun early (`untag`).
+    bool is_beaten = verdict->is_merge || verdict->type == BEACON_WINS_COLLISION ||
+                     verdict->type == HIST_ADOPTED;
     if (is_beaten) {
-        own_turn_lose(e, h->message->history.names[0], fx);
+        own_turn_lose(e, received->message->history.names[0], fx);
     } else {
         own_turn_give_up(e, UNTAG_HANDOVER, fx);
     }
 }
 
-// Tells the application that a network partition has healed (rule F3). Nodes on both sides may do
-// so. If the other side's leader has won, also schedules a message that tells the other side who
-// led on this side.
-static void report_merge(struct engine *e, const struct received_turn *h, const struct ring *local,
-                         const struct stored_value *value, struct effects *fx)
+static void update_ring(struct engine *e, struct received_turn *received,
+                        const struct turn_verdict *verdict, struct effects *fx)
 {
-    bool is_replaced = e->turn.ring.ids[0] != local->ids[0];
-    if (!is_ready(e) || ring_find(local, SELF) < 0) {
-        return;
-    }
-    if (turn_events_recover(e, h->message, local, is_replaced, fx)) {
-        vers_introduce_again(e);
-    }
-    if (is_replaced && h->by_beacon) {
-        hist_send_schedule_after_merge(e, local, value);
-    }
-}
-
-static void change_head(struct engine *e, struct received_turn *h,
-                        const struct turn_verdict *result, struct effects *fx)
-{
-    switch (result->type) {
+    switch (verdict->type) {
     case BEACON_DUPLICATE:
-        handle_duplicate(e, h, fx);
+        handle_duplicate(e, received, fx);
         break;
     case BEACON_REPEAT_TURN:
-        if (result->is_early) {
+        // A head that believes it is alone would keep the turn for ever (rule D2).
+        if (verdict->is_early) {
             vers_introduce_to_lone_head(e);
         }
-        repeat_turn(e, h, fx);
+        repeat_turn(e, received, fx);
         break;
     case BEACON_NEXT_TURN:
     case BEACON_MERGE:
-        follow_history(e, h, true, fx);
+        follow_history(e, received, true, fx);
         break;
     case BEACON_LOSES_COLLISION:
+        // The loser may have missed this node's beacon, and would then hold the turn too (F2).
         if (head_is_me(e) && e->self.enabled) {
             hist_send_now(e, fx);
         }
         break;
     case BEACON_WINS_COLLISION:
         undo_turn(e);
-        follow_history(e, h, false, fx);
+        follow_history(e, received, false, fx);
         break;
     case BEACON_ONE_WAY:
-        nodes_get(&e->nodes, h->sender)->one_way_ns = e->now_ns;
-        if (result->becomes_one_way) {
-            mark_send_only(e, h->sender, fx);
+        nodes_get(&e->nodes, received->sender)->one_way_ns = e->now_ns;
+        if (verdict->becomes_one_way) {
+            mark_one_way(e, received->sender, fx);
         }
         break;
     case BEACON_NO_VALUE:
     case HIST_IGNORED:
         break;
     case HIST_ADOPTED:
-        failure_detector_refuted(e, h->sender, fx);
-        replace_ring(e, h, fx);
+        // The new head has a turn, so a report that it is gone is out of date.
+        failure_detector_refuted(e, received->sender, fx);
+        replace_ring(e, received, fx);
         break;
     }
 }
 
-static void apply_result(struct engine *e, struct received_turn *h,
-                         const struct turn_verdict *result, struct effects *fx)
+// Reports that two partitions have met (rule F3). `old_ring` and `old_value` are this side's ring
+// and its head's value from before the message.
+static void report_merge(struct engine *e, const struct received_turn *received,
+                         const struct ring *old_ring, const struct stored_value *old_value,
+                         struct effects *fx)
 {
-    struct ring local = e->turn.ring;
-    struct stored_value value;
-    store_value(&value, head_value(e));
-    if (result->type != HIST_IGNORED) {
-        bool is_on_schedule = result->is_on_schedule && result->type != BEACON_LOSES_COLLISION;
-        enum note note = result->becomes_one_way ? NOTE_SEND_ONLY
-                         : is_on_schedule        ? NOTE_ON_SCHEDULE
-                                                 : notes[result->type];
-        emit_note(fx, note, h->message->history.names[0]);
+    // Only a node that has been taking turns can have work to merge.
+    if (!is_ready(e) || ring_find(old_ring, SELF) < 0) {
+        return;
     }
-    yield_turn(e, h, result, fx);
-    change_head(e, h, result, fx);
-    if (result->is_merge) {
-        report_merge(e, h, &local, &value, fx);
+
+    bool is_replaced = head_id(e) != old_ring->ids[0];
+    if (turn_events_recover(e, received->message, old_ring, is_replaced, fx)) {
+        vers_introduce_again(e); // the other side may not know this node (rule M1)
+    }
+    // The side whose beacon has prevailed learns of the partition only from a `hist`.
+    if (is_replaced && received->by_beacon) {
+        hist_send_schedule_after_merge(e, old_ring, old_value);
     }
 }
 
-void beacon_recv_handle(struct engine *e, const struct message *m, struct effects *fx)
+static void apply_verdict(struct engine *e, struct received_turn *received,
+                          const struct turn_verdict *verdict, struct effects *fx)
 {
-    struct received_turn h;
-    collisions_read_history(e, m, &h);
-    struct turn_verdict result =
-        h.by_beacon ? collisions_classify_beacon(e, &h) : collisions_classify_hist(e, &h);
-    if (!h.by_beacon) {
-        hist_send_note_received(e, m);
+    struct ring old_ring = e->turn.ring;
+    struct stored_value old_value;
+    store_value(&old_value, head_value(e));
+
+    if (verdict->type != HIST_IGNORED) {
+        emit_note(fx, note_of(verdict), received->message->history.names[0]);
     }
-    if (h.by_beacon) {
-        note_beacon(e, &h, &result);
+    yield_turn(e, received, verdict, fx);
+    update_ring(e, received, verdict, fx);
+    if (verdict->is_merge) {
+        report_merge(e, received, &old_ring, &old_value, fx);
     }
-    apply_result(e, &h, &result, fx);
-    if (result.type == BEACON_ONE_WAY) {
-        return;
+}
+
+void beacon_recv_handle(struct engine *e, const struct message *message, struct effects *fx)
+{
+    struct received_turn received;
+    collisions_read_history(e, message, &received);
+
+    struct turn_verdict verdict;
+    if (received.by_beacon) {
+        verdict = collisions_classify_beacon(e, &received);
+        note_beacon(e, received.sender, verdict.is_early);
+    } else {
+        verdict = collisions_classify_hist(e, &received);
+        hist_send_note_received(e, message);
     }
-    if (h.by_beacon) {
-        clear_send_only(e, h.sender, fx);
+    apply_verdict(e, &received, &verdict, fx);
+
+    // Any beacon that does not count as one-way shows that its sender receives (rule F6).
+    if (received.by_beacon && verdict.type != BEACON_ONE_WAY) {
+        clear_one_way(e, received.sender, fx);
+        minimum_waits_note_beacon(e, &received);
     }
-    minimum_waits_note_beacon(e, &h);
+}
+
+void beacon_recv_adopt_ring(struct engine *e, const struct message *message, struct effects *fx)
+{
+    struct received_turn received;
+    collisions_read_history(e, message, &received);
+
+    // A `hist` is about a slot that began before the others knew this node, so they do not expect
+    // it in that slot (rule E1).
+    if (!received.by_beacon) {
+        schedule_self_joined(e, e->turn.slot + 1);
+    }
+    replace_ring(e, &received, fx);
+    if (received.by_beacon) {
+        note_beacon(e, received.sender, false);
+        minimum_waits_note_beacon(e, &received);
+    }
 }
 
 // --- Other inputs --------------------------------------------------------------------------------
 
-void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx)
+void beacon_recv_note_follower(struct engine *e, const struct message *message)
 {
-    clear_send_only(e, id, fx);
-    nodes_get(&e->nodes, id)->joined_ns = e->now_ns;
-    nodes_get(&e->nodes, id)->is_early = false;
-}
-
-// Clears a peer's "cannot receive" mark once the peer has stopped announcing itself as leader.
-// Without such announcements it could never prove that it has recovered, and it cannot become a
-// second leader either.
-void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx)
-{
-    if (e->now_ns - nodes_get(&e->nodes, id)->one_way_ns > beacon_period_ns(e)) {
-        clear_send_only(e, id, fx);
+    if (name_is_none(message->follows)) {
+        return;
     }
-}
-
-void beacon_recv_note_follower(struct engine *e, const struct message *m)
-{
-    if (!name_is_none(m->follows) &&
-        nodes_find(&e->nodes, m->follows) == ring_at(&e->turn.ring, 0)) {
-        e->turn.head.follower = nodes_find(&e->nodes, m->node);
+    if (nodes_find(&e->nodes, message->follows) == ring_at(&e->turn.ring, 0)) {
+        e->turn.head.follower = nodes_find(&e->nodes, message->node);
     }
 }
 

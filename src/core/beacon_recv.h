@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Updates the current leader and the list of recent leaders whenever any node's turn as leader
-// begins (rules F1 to F6).
+// Receiving beacons and `hist` messages: keeps the ring, and what this node knows about the head,
+// up to date (rules F1 to F6).
 #ifndef CORE_BEACON_RECV_H
 #define CORE_BEACON_RECV_H
 
@@ -8,40 +8,44 @@
 
 void beacon_recv_init(struct engine *e);
 
-// Handles a message that says who leads, from the leader itself or from a third node. The local
-// list of recent leaders must not be empty.
-void beacon_recv_handle(struct engine *e, const struct message *m, struct effects *fx);
+// --- Beacons and `hist` messages -----------------------------------------------------------------
 
-// Initializes the list of recent leaders, after joining, from the first received message that says
-// who leads (rule J1).
-void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct effects *fx);
+// Handles a beacon or `hist`. The ring must not be empty.
+void beacon_recv_handle(struct engine *e, const struct message *message, struct effects *fx);
 
-// Records this node as the new leader. Call before announcing that to the group.
+// Adopts the ring of the first beacon or `hist` that arrives after joining (rule J1).
+void beacon_recv_adopt_ring(struct engine *e, const struct message *message, struct effects *fx);
+
+// Emits the events for another node's turn when its pending gap has passed. Until then, its beacon
+// could still lose a collision.
+void beacon_recv_pending_due(struct engine *e, struct effects *fx);
+
+// Drops the events that beacon_recv_pending_due() has yet to emit.
+void beacon_recv_cancel_timer(struct engine *e);
+
+// --- This node's own beacon ----------------------------------------------------------------------
+
+// Makes this node the head. Call before building the beacon, whose history is the new ring.
 void beacon_recv_begin_own_turn(struct engine *e, struct effects *fx);
 
-// Records whether the leadership announcement that this node has just sent named no earlier
-// leaders. Call after storing that announcement in e->beacons.
+// Records whether that beacon was lone. Call after storing it in e->beacons.
 void beacon_recv_own_beacon_sent(struct engine *e);
 
-// Clears the list of recent leaders. Called when this node joins the group (rule J1).
-void beacon_recv_reset(struct engine *e);
+// --- Other inputs --------------------------------------------------------------------------------
 
-// These functions handle a known node's join message and status message. Either may show that a
-// node that was unable to receive has recovered (rule F6).
+// These functions handle a known node's `init` and `vers`. Either may show that the node is no
+// longer one-way (rule F6).
 void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx);
 void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx);
 
-// Records that the sender intends to replace the current leader before that leader's time is up
-// (rule W2).
-void beacon_recv_note_follower(struct engine *e, const struct message *m);
+// Records the sender of a `vers` that names the head in `follows`. That sender's early beacon is
+// then no collision (rule W2).
+void beacon_recv_note_follower(struct engine *e, const struct message *message);
 
-// Shortens the list of recent leaders after its configured size was lowered (rule V1).
+// Empties the ring. Call when this node joins (rule J1).
+void beacon_recv_reset(struct engine *e);
+
+// Shortens the ring if new parameters have lowered its size (rule V1).
 void beacon_recv_truncate_ring(struct engine *e);
-
-void beacon_recv_cancel_timer(struct engine *e);
-
-// Tells the application that another node has become leader. This is delayed by one maximum latency
-// after that node's announcement, in case a competing announcement arrives.
-void beacon_recv_pending_due(struct engine *e, struct effects *fx);
 
 #endif

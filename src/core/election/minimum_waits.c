@@ -1,14 +1,35 @@
 // SPDX-License-Identifier: MIT
+// Decides how long this node must keep from sending a beacon, because another node may be pending
+// or holding (rule W1). That node yields to any beacon that comes too late for a collision (Y1), so
+// waiting out its collision window leaves only one turn holder.
+//
+// beacon_send.c adds the waits after this node's own messages.
 #include "minimum_waits.h"
 
 #include "core/base/effects.h"
 #include "core/base/predicates.h"
 
+// A node whose beacon arrived more than this many gaps before the head's no longer holds the turn.
+enum { CONTEST_GAPS = 2 };
+
+// A newcomer may just have missed a beacon, so it waits longer than a collision window.
+static int64_t newcomer_wait_ns(const struct engine *e)
+{
+    return e->params.gap_ns * 5 / 2;
+}
+
+// The wait for a Python node that may hold the turn in a second ring (rule X1).
+static int64_t python_rival_wait_ns(const struct engine *e)
+{
+    return e->params.cycle_ns - e->params.gap_ns / 4;
+}
+
 void minimum_waits_init(struct engine *e)
 {
-    e->minimum_waits.joined_ns = e->minimum_waits.last.received_ns =
-        e->minimum_waits.previous.received_ns = LONG_AGO_NS;
-    e->minimum_waits.last.who = e->minimum_waits.previous.who = NODE_ABSENT;
+    struct minimum_waits *waits = &e->minimum_waits;
+    waits->joined_ns = LONG_AGO_NS;
+    waits->last.who = waits->previous.who = NODE_ABSENT;
+    waits->last.received_ns = waits->previous.received_ns = LONG_AGO_NS;
 }
 
 void minimum_waits_start(struct engine *e)
@@ -16,59 +37,69 @@ void minimum_waits_start(struct engine *e)
     e->minimum_waits.joined_ns = e->now_ns;
 }
 
-// Records that another node has announced itself as leader, which delays this node's own
-// announcement. A sender without a tie-breaking value is ignored, because it cannot lead.
-void minimum_waits_note_beacon(struct engine *e, const struct received_turn *h)
+void minimum_waits_note_beacon(struct engine *e, const struct received_turn *received)
 {
-    bool counts = h->by_beacon && h->sender != SELF && h->sender != NODE_UNKNOWN;
-    if (!counts || value_is_null(h->message->value)) {
+    struct minimum_waits *waits = &e->minimum_waits;
+
+    if (received->sender == SELF || received->sender == NODE_UNKNOWN) {
         return;
     }
-    if (e->minimum_waits.last.who != h->sender) {
-        e->minimum_waits.previous = e->minimum_waits.last;
+    // A beacon without a value gives no hold.
+    if (value_is_null(received->message->value)) {
+        return;
     }
-    e->minimum_waits.last.who = h->sender;
-    e->minimum_waits.last.received_ns = e->now_ns;
+
+    // The two entries name different nodes, so at least one of them is not the head.
+    if (waits->last.who != received->sender) {
+        waits->previous = waits->last;
+    }
+    waits->last.who = received->sender;
+    waits->last.received_ns = e->now_ns;
 }
 
-// Returns when the last leadership announcement from a node other than `except` arrived.
+// Returns when the last beacon from a node other than `except` arrived.
 static int64_t other_beacon_ns(const struct engine *e, node_id except)
 {
-    return e->minimum_waits.last.who == except ? e->minimum_waits.previous.received_ns
-                                               : e->minimum_waits.last.received_ns;
+    const struct minimum_waits *waits = &e->minimum_waits;
+    return waits->last.who == except ? waits->previous.received_ns : waits->last.received_ns;
 }
 
-// Whether the current leader is the only node that has recently claimed leadership. Claims made
-// more than twice the maximum latency before the leader's do not count, because their senders have
-// stepped down by now.
 bool minimum_waits_only_head_sent(const struct engine *e)
 {
-    return other_beacon_ns(e, e->turn.ring.ids[0]) < e->turn.head.learned_ns - 2 * e->params.gap_ns;
+    int64_t contest_start_ns = e->turn.head.learned_ns - CONTEST_GAPS * e->params.gap_ns;
+    return other_beacon_ns(e, head_id(e)) < contest_start_ns;
 }
 
-// Returns until when this node must wait because there may be two leaders that run the Python
-// implementation (rule X1). Such peers can split into two separate groups if they start together,
-// so the loser of an election seen here may still lead the other group until its turn ends.
-static int64_t python_rival_ns(const struct engine *e, node_id head)
+// Whether the last beacon came from a Python node, and lost a collision with a Python head. Python
+// nodes that start together can form two rings, so the loser may have won in the other (rule X1).
+static bool has_python_rival(const struct engine *e, node_id head)
 {
-    int64_t after_ns = e->minimum_waits.last.received_ns - e->turn.head.learned_ns;
-    bool may_have_won = after_ns > 0 && after_ns < collision_window_ns(e) && head != NODE_ABSENT &&
-                        e->minimum_waits.last.who != NODE_ABSENT && e->handover.since_ns == NEVER &&
-                        !nodes_get(&e->nodes, head)->is_actord &&
-                        !nodes_get(&e->nodes, e->minimum_waits.last.who)->is_actord;
-    return may_have_won
-               ? e->minimum_waits.last.received_ns + e->params.cycle_ns - e->params.gap_ns / 4
-               : LONG_AGO_NS;
+    node_id rival = e->minimum_waits.last.who;
+    if (head == NODE_ABSENT || rival == NODE_ABSENT) {
+        return false;
+    }
+    if (!is_python_node(e, head) || !is_python_node(e, rival)) {
+        return false;
+    }
+    // A turn that has ended early has no collisions (F2).
+    if (e->handover.since_ns != NEVER) {
+        return false;
+    }
+    int64_t after_head_ns = e->minimum_waits.last.received_ns - e->turn.head.learned_ns;
+    return after_head_ns > 0 && after_head_ns < collision_window_ns(e);
 }
 
-// Returns the earliest time at which this node may announce itself as leader without conflicting
-// with another node's recent announcement. The current leader's does not count if this node can
-// name that leader as its predecessor, which requires room in the packet.
 int64_t minimum_waits_end_ns(const struct engine *e)
 {
     node_id head = ring_at(&e->turn.ring, 0);
-    bool is_named = head != NODE_ABSENT && beacon_fits_packet(e, head);
-    int64_t end_ns = other_beacon_ns(e, is_named ? head : NODE_UNKNOWN) + collision_wait_ns(e);
-    end_ns = later(end_ns, python_rival_ns(e, head));
-    return later(end_ns, e->minimum_waits.joined_ns + e->params.gap_ns * 5 / 2);
+
+    // The head's beacon causes no wait if this node's beacon has room to name it as predecessor.
+    // The head then sees that it is being followed.
+    bool names_head = head != NODE_ABSENT && beacon_fits_packet(e, head);
+    int64_t end_ns = other_beacon_ns(e, names_head ? head : NODE_UNKNOWN) + collision_wait_ns(e);
+
+    if (has_python_rival(e, head)) {
+        end_ns = later(end_ns, e->minimum_waits.last.received_ns + python_rival_wait_ns(e));
+    }
+    return later(end_ns, e->minimum_waits.joined_ns + newcomer_wait_ns(e));
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Computes the minimum time that this node must wait before it announces a turn as leader
-// (rule W1). The delays that depend on the order of the candidates are in schedule.h (rule D1) and
-// handover.h (rule H2).
+// The minimum waits: the times after other nodes' beacons, and after joining, in which this node
+// sends no beacon, whatever its position in the schedule (rule W1).
 #ifndef CORE_ELECTION_MINIMUM_WAITS_H
 #define CORE_ELECTION_MINIMUM_WAITS_H
 
@@ -9,14 +8,16 @@
 
 void minimum_waits_init(struct engine *e);
 
-// Notes that this node has joined and starts listening before it sends (rule J1).
+// Records that this node has joined, and begins to listen (rule J1).
 void minimum_waits_start(struct engine *e);
 
-void minimum_waits_note_beacon(struct engine *e, const struct received_turn *h);
+// Records a received beacon, which causes a wait if it has a value. Do not call for a `hist`.
+void minimum_waits_note_beacon(struct engine *e, const struct received_turn *received);
 
-// Whether the current leader is uncontested: no other node has claimed leadership after it, or
-// within twice the maximum latency before it (rule H2).
+// Whether the head is uncontested: no third node can hold the turn beside it (rule H2).
 bool minimum_waits_only_head_sent(const struct engine *e);
+
+// Returns when the last of the waits ends.
 int64_t minimum_waits_end_ns(const struct engine *e);
 
 #endif
