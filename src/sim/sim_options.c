@@ -276,7 +276,7 @@ static const struct spec specs[] = {
     {"cycles", "N", set_cycles, "duration in cycles (500)", true},
     {"cycle", "S", set_cycle, "a turn plus one gap, 0.1 to 86400 s, at least 3 times --gap (10)",
      true},
-    {"gap", "S", set_gap, "maximum message latency, 0.01 to 3600 s (1.5)", true},
+    {"gap", "S", set_gap, "the longest time of a message, 0.01 to 3600 s (1.5)", true},
     {"ring", "N", set_ring, "number of nodes that take turns, 1 to 64 (5)", true},
     {"latency", "S[:S]", set_latency, "message latency: constant, or uniform in MIN:MAX (0:gap/20)",
      true},
