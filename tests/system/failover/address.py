@@ -53,7 +53,7 @@ def address_cell(row: Row, name: str, fault: Callable[[Fleet, Member], None]) ->
             fleet.spawn(member.host, command, member.log)
         client = Client(fleet)
         fleet.expect("an answer", FORMING, client.answers)
-        heartbeat = row.advert or 0.45 * fleet.promise.lease
+        heartbeat = row.advert or fleet.promise.heartbeat
         time.sleep(2 + number / count * heartbeat)
         found = holders(fleet)
         if len(found) != 1:

@@ -83,16 +83,20 @@ def freeze_agent(fleet: Fleet, leader: Member) -> Outcome:
 
 
 def first_crossing(fleet: Fleet, leader: Member, healed: float) -> float:
-    """When a message first passed between the former leader and the others."""
-    return min(
-        (
-            event["mono"]
-            for member in fleet.members
-            for event in member.events("raw", since=healed)
-            if (sender := event["message"].get("node")) is not None and (sender == leader.name) != (member is leader)
-        ),
-        default=math.inf,
-    )
+    """When a heartbeat first passed between the former leader and the others.
+
+    The leader that must give way cannot know earlier (rule L4). A heartbeat that follows the first other message by more
+    than its interval counts as if it had come in time.
+    """
+    crossed = [
+        (event["mono"], event["message"].get("t"))
+        for member in fleet.members
+        for event in member.events("raw", since=healed)
+        if (sender := event["message"].get("node")) is not None and (sender == leader.name) != (member is leader)
+    ]
+    first_message = min((at for at, _ in crossed), default=math.inf)
+    first_heartbeat = min((at for at, kind in crossed if kind == "beat"), default=math.inf)
+    return min(first_heartbeat, first_message + fleet.promise.heartbeat)
 
 
 def cut_off(fleet: Fleet, leader: Member) -> Outcome:

@@ -91,6 +91,11 @@ class Promise:
     lease: float
     bounds: dict[str, float]  # by label: process killed, host silent, orderly stop
 
+    @property
+    def heartbeat(self) -> float:
+        """The longest interval between the steady leader's heartbeats."""
+        return 0.45 * self.lease
+
 
 def read_promise(text: str) -> Promise:
     """From the output of actord --check."""
