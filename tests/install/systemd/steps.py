@@ -573,7 +573,8 @@ def main() -> int:
             raise Skip("it needs root and the packages of [systemd]")
         with tempfile.TemporaryDirectory(prefix="systemd-", dir="/var/tmp") as directory:
             keep = pathlib.Path(os.environ.get("KEEP", directory)).resolve()
-            return 0 if all(run_part(keep, name) for name in ([part] if part else PARTS)) else 1
+            results = [run_part(keep, name) for name in ([part] if part else PARTS)]
+            return 0 if all(results) else 1
     except Skip as skip:
         print(f"skip systemd: {skip}")
         return 0
