@@ -7,6 +7,9 @@
 // Times are in seconds, with a cycle of 10 s and a gap of 1.5 s. A history such as "h k m" lists
 // the latest senders, newest first. Its first node is the head, and its last node sends next. A
 // nonce is the number that identifies one process of a node.
+//
+// An outsider is a node that is not on the ring. A member expires when m drops it because of its
+// silence. A Python node runs the Python library asyncactor instead of actord, and has no nonce.
 
 #include "harness/test.h"
 #include "script.h"
@@ -70,7 +73,7 @@ static double first_beacon_until(double until)
 // --- H1: presence notifications ----------------------------------------------------------------
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
-CASE("H1: hints");
+CASE("H1: presence notifications");
 
 // The schedule is n, k, m. Each row lists the nodes that are gone, and the time of m's beacon.
 static const struct {
@@ -125,13 +128,15 @@ TEST(h1_gone_outsider_is_not_expected_to_send, .loops = COUNT(outsider_cases))
     expect_beacon_at(outsider_cases[_i].at);
 }
 
+// Outsiders enter the ring in the order of their names' hashes (E1), which after a is z, v, m. With
+// z and v gone, m is next.
 TEST(h1_gone_nodes_do_not_delay_the_next_beacon)
 {
     at(s, 1);
     link_up(s);
     hear_vers(s, "a", 5);
     hear_vers(s, "z", 5);
-    hear_vers(s, "v", 5); // the order of entry, by the names' hashes, is a z v m
+    hear_vers(s, "v", 5);
     gone(s, "z");
     gone(s, "v");
     at(s, 2);
@@ -181,7 +186,7 @@ TEST(h1_loss_of_a_former_head_causes_no_failover)
     expect(s, "6.000 leave h lost\n");
 }
 
-TEST(h1_notifications_about_unknown_nodes_and_the_own_name_are_ignored)
+TEST(h1_node_ignores_notifications_about_unknown_nodes_and_about_itself)
 {
     given_h_is_head_at(4);
     script_show_members(s);
@@ -195,7 +200,7 @@ TEST(h1_notifications_about_unknown_nodes_and_the_own_name_are_ignored)
 
 // --- H1: which process a notification is about -------------------------------------------------
 
-CASE("H1: of which process");
+CASE("H1: which process a notification is about");
 
 static void h_sends_nonce_6(void)
 {
@@ -238,7 +243,9 @@ TEST(h1_notification_about_another_process_is_ignored, .loops = COUNT(processes)
     forget(s);
     gone_process(s, "h", processes[_i].gone);
     ck_assert(has_line(transcript(s), "leave h lost") == processes[_i].counts);
-    ck_assert_double_eq(first_beacon_until(5.1), 0); // a failover would have been immediate
+    // If the report counts, m has sent its beacon at once (H2), in the transcript that was just
+    // consumed, and no other beacon follows. Otherwise m sends at its regular time.
+    ck_assert_double_eq(first_beacon_until(5.1), 0);
     ck_assert_double_eq_tol(first_beacon_until(12), processes[_i].counts ? 0 : 10.5, 0.0005);
 }
 
@@ -255,7 +262,7 @@ TEST(h1_left_from_another_process_is_ignored, .loops = COUNT(processes))
     ck_assert(has_line(transcript(s), "leave h left") == counts);
 }
 
-TEST(h1_python_node_is_gone_whichever_process_is_reported)
+TEST(h1_notification_with_any_nonce_removes_a_python_node)
 {
     join(s, "k", hear_ping, 0, "h k m");
     hear_init(s, "h");
@@ -425,8 +432,10 @@ TEST(h4_member_expires_after_two_missed_turns_unless_reliably_reported,
     ck_assert(has_line(transcript(s), "leave z expired") == silent_members[_i].leaves);
 }
 
-// If m ignored x's message as one that was in flight, x would take m for one-way (F6).
-TEST(h4_a_member_that_a_lone_node_expired_returns_at_once)
+// m holds the turn alone, and lets the silent x expire. x's next message must count, even within a
+// gap. If m ignored it as one that was in flight, x would conclude that m's connection is one-way:
+// that m sends but does not receive (F6).
+TEST(h4_member_dropped_by_a_lone_turn_holder_can_rejoin_at_once)
 {
     script_config(s)->has_roster = true;
     script_show_members(s);
@@ -454,7 +463,8 @@ static void x_is_not_ready(void)
     hear_unready(s, "x"); // x is then never expected to send, and so misses no turn
 }
 
-// With two known nodes, m forgets x after 2 * (2 + 2) * 5 periods of 13.75 s.
+// m forgets an unseen node after 2 * (known nodes + 2) * ring size periods, which is 2 * (2 + 2) *
+// 5 = 40 here. A period is cycle + 2.5 gap = 13.75 s.
 static const struct {
     void (*prepare)(void);
     bool leaves;
@@ -490,7 +500,7 @@ TEST(h4_node_is_remembered_while_the_transport_reports_it)
 
 // --- J2: a node that stops sends `left` --------------------------------------------------------
 
-CASE("J2: the good-bye");
+CASE("J2: a node that stops sends left");
 
 TEST(j2_stopping_node_ends_its_turn_and_sends_left)
 {
@@ -524,7 +534,7 @@ static void given_disconnected(void)
 static void given_name_is_taken(void)
 {
     given_connected();
-    hear_vers(s, "m", 5);
+    hear_vers(s, "m", 5); // another process has the name m, so m falls silent (J5)
 }
 
 static void given_stopped(void)
@@ -541,9 +551,8 @@ static const struct {
     void (*given)(void);
     bool sends_left;
 } endings[] = {
-    {given_connected, true},     {given_disabled, true},
-    {given_disconnected, false}, {given_name_is_taken, false}, // J5
-    {given_stopped, false},      {given_never_connected, false},
+    {given_connected, true},      {given_disabled, true}, {given_disconnected, false},
+    {given_name_is_taken, false}, {given_stopped, false}, {given_never_connected, false},
 };
 
 TEST(j2_left_is_sent_only_by_a_connected_node_that_owns_its_name, .loops = COUNT(endings))

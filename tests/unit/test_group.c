@@ -59,8 +59,8 @@ static int64_t now_ns(void);
 
 static int64_t beacon_ns, renewal_ns; // when the last beacon and the last claim or heartbeat left
 
-static int noting_send(struct actor_transport *transport, const char *group, const void *bytes,
-                       size_t len)
+static int log_packet(struct actor_transport *transport, const char *group, const void *bytes,
+                      size_t len)
 {
     struct members_buffer room;
     struct message m;
@@ -90,25 +90,27 @@ static int noting_send(struct actor_transport *transport, const char *group, con
 
 static bool is_ack_requested;
 
-static void noting_prove(struct actor_transport *transport)
+static void request_ack(struct actor_transport *transport)
 {
     (void)transport;
     is_ack_requested = true;
 }
 
-static struct actor_transport_ops noting = {
-    .schemes = (const char *const[]){"noting", NULL},
+// The transport's interface calls an acknowledgement a proof. A test that sets `proves` makes the
+// node depend on acknowledgements (J3), and delivers them with the host's proof().
+static struct actor_transport_ops logging_transport = {
+    .schemes = (const char *const[]){"logging", NULL},
     .open = fake_open,
     .join = fake_join,
     .leave = fake_leave,
-    .send = noting_send,
-    .prove = noting_prove,
+    .send = log_packet,
+    .prove = request_ack,
     .close = fake_close,
 };
 
 // --- A clock that the tests advance --------------------------------------------------------------
 
-static int64_t ahead_ns;
+static int64_t ahead_ns;           // how far the test has advanced the clocks
 static struct timespec stopped_at; // the frozen value of CLOCK_BOOTTIME; 0: the clock runs
 
 // Replaces libc's function, for the library too.
@@ -146,8 +148,8 @@ int timerfd_settime(int fd, int flags, const struct itimerspec *at, struct itime
 
 static struct actor_link *node; // its name is "a"
 static struct actor_config *config;
-static struct actor *actor; // in the group "g", once it is joined
-static struct actor *second;
+static struct actor *actor;      // in the group "g", once it is joined
+static struct actor *second;     // the same node in the group "h", in some tests
 static char events[sizeof sent]; // lines such as "g settled 2/2 view 1 by b: b a"
 static void (*on_settling)(void);
 static int64_t until_ns;    // actor_settled_until() in the callback of `settled`
@@ -194,12 +196,12 @@ static void on_log(void *context, enum actor_log_level level, const char *line)
 static void set_up(void)
 {
     struct actor_link_config *link_config = actor_link_config_new();
-    noting.proves = false;
+    logging_transport.proves = false;
     no_ack_warnings = 0;
     actor_link_config_set_log(link_config, ACTOR_LOG_WARNING, on_log, NULL);
-    ck_assert_int_eq(actor_link_config_set_transport(link_config, &noting), ACTOR_OK);
+    ck_assert_int_eq(actor_link_config_set_transport(link_config, &logging_transport), ACTOR_OK);
     ck_assert_int_eq(actor_link_config_set_name(link_config, "a"), ACTOR_OK);
-    ck_assert_int_eq(actor_link_config_set_url(link_config, "noting://h"), ACTOR_OK);
+    ck_assert_int_eq(actor_link_config_set_url(link_config, "logging://h"), ACTOR_OK);
     ck_assert_int_eq(actor_link_new(&node, link_config), ACTOR_OK);
     actor_link_config_free(link_config);
     config = actor_config_new();
@@ -283,7 +285,8 @@ static void wait_until_index_is_allowed(void)
         ahead_ns += S / 2;
         receive("g", half_s % 16 == 2 ? &turn : &vers);
     }
-    // No timer has run, so every other jump has begun a pause (J4). Steps below the slack end it.
+    // No timer has run, so the node has taken the jumps of the clock for stalls, and pauses (J4).
+    // Steps of 50 ms are too short to count as stalls, and let the pause end.
     for (int step = 0; step < 4; step++) {
         ahead_ns += 50 * MS;
         receive("g", &vers);
@@ -341,7 +344,7 @@ static const struct {
 };
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
-CASE("instant");
+CASE("group");
 
 TEST(prefer_drain_and_settle_are_checked_against_their_bounds,
      .loops = sizeof amounts / sizeof *amounts)
@@ -382,7 +385,8 @@ TEST(refused_setting_fails_actor_new_until_it_is_corrected)
     ck_assert_str_eq(take_log(sent), "g init\ng vers prefer 70 preempt\n");
 }
 
-// The member lists of such a group would use the topics of the presence records.
+// Presence records, which show on a broker which nodes are connected, have their topics below
+// PREFIX/@/. The member lists of a group named @ would be published there too.
 TEST(at_sign_alone_is_refused_as_a_group_name)
 {
     ck_assert_int_eq(actor_config_set_group(config, "@"), ACTOR_EINVAL);
@@ -390,7 +394,7 @@ TEST(at_sign_alone_is_refused_as_a_group_name)
     ck_assert_int_eq(actor_config_set_group(config, "@2"), ACTOR_OK);
 }
 
-TEST(never_overrides_prefer_and_preempt)
+TEST(prefer_and_preempt_are_ignored_if_never_is_set)
 {
     ck_assert_int_eq(actor_config_set_prefer(config, 70), ACTOR_OK);
     ck_assert_int_eq(actor_config_set_preempt(config, true), ACTOR_OK);
@@ -431,11 +435,12 @@ TEST(unconfirmed_peer_joins_when_a_member_list_names_it)
     ck_assert_str_eq(take_log(events), "g join new\n");
 }
 
-// The transport acknowledges only on request. The node sends several beacons, but none is
-// acknowledged in time, so it never holds the turn (J3).
+// The transport acknowledges only when the node requests it, which is too late for each of the
+// node's beacons. The node therefore never holds the turn (J3). Each change of the value makes the
+// library run.
 TEST(unacknowledged_beacons_cause_only_one_warning)
 {
-    noting.proves = true;
+    logging_transport.proves = true;
     join_and_connect();
     for (int half_s = 0; half_s < 200; half_s++) {
         is_ack_requested = false;
@@ -491,7 +496,7 @@ TEST(repeated_settled_list_extends_the_index_without_an_event)
     ck_assert_str_eq(take_log(events), "g settled 2/2 view 1 by b: b a\n");
 }
 
-TEST(index_expires_even_if_the_loop_does_not_run)
+TEST(index_expires_even_if_the_event_loop_does_not_run)
 {
     join_and_connect();
     wait_until_index_is_allowed();
@@ -504,6 +509,7 @@ TEST(index_expires_even_if_the_loop_does_not_run)
 
 // --- Confirming that the old work has stopped (S4) -----------------------------------------------
 
+// The `waits` of a list that awaits both b and a. The first flag stands for nodes outside the list.
 static const uint32_t all_wait[] = {0, 1, 1};
 
 TEST(drained_is_sent_once_and_only_after_the_index_has_ended)
@@ -634,9 +640,10 @@ static void run_next_timer(void)
     actor_link_dispatch(node);
 }
 
-// Acknowledges everything until `*packet_ns` changes, which shows that the awaited packet was sent.
-// With `is_own`, then acknowledges that packet, and otherwise only one from just before it.
-static void acknowledge_next(const int64_t *packet_ns, bool is_own)
+// Runs timers and acknowledges each packet, until the node sends the next packet of one kind.
+// `packet_ns` selects that kind: it points to `beacon_ns` or `renewal_ns`. With `covers_packet`,
+// that packet is acknowledged too. Otherwise the last acknowledgement is for a time just before it.
+static void acknowledge_next(const int64_t *packet_ns, bool covers_packet)
 {
     const int64_t moment_ns = 2000; // two readings of the stopped clock
     int64_t last_ns = *packet_ns;
@@ -646,13 +653,13 @@ static void acknowledge_next(const int64_t *packet_ns, bool is_own)
         run_next_timer();
     }
     ck_assert_int_ne(*packet_ns, last_ns);
-    opened.host_ops->proof(opened.host, *packet_ns - (is_own ? 0 : moment_ns));
+    opened.host_ops->proof(opened.host, *packet_ns - (covers_packet ? 0 : moment_ns));
 }
 
 // Rule J3. The beacon itself is acknowledged only in run 1.
 TEST(a_turn_needs_the_acknowledgement_of_its_own_beacon, .loops = 2)
 {
-    noting.proves = true;
+    logging_transport.proves = true;
     join_and_connect();
     acknowledge_next(&beacon_ns, _i);
     for (int step = 0; step < 100 && now_ns() < beacon_ns + 2 * S; step++) {
@@ -662,10 +669,11 @@ TEST(a_turn_needs_the_acknowledgement_of_its_own_beacon, .loops = 2)
 }
 
 // Rule L3. The steady leader's last heartbeat is acknowledged only in run 1.
-TEST(a_renewal_needs_the_acknowledgement_of_its_own_heartbeat, .loops = 2)
+TEST(lease_is_renewed_only_if_the_heartbeat_is_acknowledged, .loops = 2)
 {
-    noting.proves = true;
-    ck_assert_int_eq(actor_config_set_lease(config, 3 * S), ACTOR_OK); // below the keepalive
+    logging_transport.proves = true;
+    // The lease is shorter than the transport's keepalive of 5 s, which also limits the role (J3).
+    ck_assert_int_eq(actor_config_set_lease(config, 3 * S), ACTOR_OK);
     join_and_connect();
     for (int renewals = 0; renewals < 20; renewals++) {
         acknowledge_next(&renewal_ns, true);
@@ -720,7 +728,7 @@ TEST(hand_over_is_refused_for_an_unknown_invalid_or_unready_successor)
     ck_assert_int_gt(actor_tagged_until(actor), 0);
 }
 
-// --- Probes and batches --------------------------------------------------------------------------
+// --- Probes, and the batching of sends and reads -------------------------------------------------
 
 // Builds a probe, which a transport sends to test that it receives its own packets (M4). The
 // transport interface calls it a greeting. Returns its length, or 0 if there is none.
@@ -753,15 +761,16 @@ TEST(received_probe_changes_nothing)
     }
 }
 
-// With 100 groups (run 0), the link gathers their deadlines in eight batches, but with 99 it does
-// not. Deadlines are rounded to steps of 17 ms, and a batch may span two steps.
+// A link with 100 groups (run 0) gives them only eight different random delays, so that they send
+// in eight batches. A link with 99 groups (run 1) does not. The test counts the different
+// deadlines. These are rounded to steps of 17 ms, so one batch may have two of them.
 TEST(one_hundred_groups_start_in_eight_batches, .loops = 2)
 {
     enum { MANY = 100 };
     struct actor *actors[MANY] = {0};
     char group[16];
     int count = MANY - _i, times = 0;
-    // The batches change each second, so the test starts at the beginning of one.
+    // The eight delays change with each second of the clock, so the test starts at a full second.
     stopped_at = (struct timespec){.tv_sec = stopped_at.tv_sec + 2};
     for (int i = 0; i < count; i++) {
         snprintf(group, sizeof group, "g%d", i);
@@ -769,7 +778,8 @@ TEST(one_hundred_groups_start_in_eight_batches, .loops = 2)
         ck_assert_int_eq(actor_new(&actors[i], node, config, on_event, NULL), ACTOR_OK);
     }
     opened.host_ops->up(opened.host);
-    // A lease message directly follows each `init`. Those messages may span two steps as well.
+    // Each group's first deadline is for a lease message, directly after its `init`. Two steps of
+    // 17 ms pass all of those, so that only the deadlines with a random delay remain.
     ahead_ns += 35 * MS;
     run_next_timer();
     for (const struct link_group *handle = node->group_table.first; handle != NULL;
@@ -796,11 +806,12 @@ TEST(successive_probes_differ)
     }
 }
 
-TEST(a_batch_waits_for_a_tenth_of_the_shortest_gap)
+TEST(transport_may_delay_reads_by_a_tenth_of_the_shortest_gap)
 {
     ck_assert_int_eq(actor_config_set_gap(config, 2 * NS_PER_S), ACTOR_OK);
     join_group();
-    ck_assert_int_eq(opened.host_ops->batch_ns(opened.host), 150000000); // the default gap is less
+    // A gap above the default of 1.5 s does not lengthen the delay.
+    ck_assert_int_eq(opened.host_ops->batch_ns(opened.host), 150000000);
     actor_config_set_group(config, "h");
     ck_assert_int_eq(actor_config_set_gap(config, NS_PER_S / 5), ACTOR_OK);
     ck_assert_int_eq(actor_new(&second, node, config, on_event, NULL), ACTOR_OK);

@@ -2,7 +2,8 @@
 // Tests the filter that detects Serf user events that arrive too late. An event has no timestamp,
 // but it has a number, its Lamport time, which exceeds all numbers that its sender has seen. An
 // event is therefore stale if its number is below one that was seen here 2 s earlier. The filter
-// records the highest number in each step of 250 ms.
+// records the highest number in each step of 250 ms. Its threshold is the highest number that is at
+// least 2 s old.
 
 #include "harness/test.h"
 #include "transports/serf/lamport.h"
@@ -22,7 +23,7 @@ static bool is_stale(uint64_t number, int64_t now_ms)
 
 // The timeout allows for long loops in an unoptimized build on a busy machine.
 FIXTURE(.set_up = set_up, .timeout_s = 60);
-CASE("serf_late");
+CASE("stale Serf events");
 
 TEST(no_event_is_stale_in_the_first_2_s)
 {
@@ -41,7 +42,7 @@ TEST(event_below_a_number_seen_2_s_earlier_is_stale)
     ck_assert(!is_stale(8, 2250));
 }
 
-// An event with the same number comes from an agent that has missed the last event.
+// An event with the same number comes from a Serf agent that has missed the last event.
 TEST(event_with_the_same_number_is_not_stale)
 {
     ck_assert(!is_stale(7, 0));
@@ -98,7 +99,7 @@ TEST(bogus_huge_number_is_forgotten_after_a_minute)
     ck_assert(is_stale(10, 63500));
 }
 
-TEST(rising_numbers_at_any_rate_are_accepted_within_the_size_of_the_filter)
+TEST(rising_numbers_at_any_rate_are_accepted_and_do_not_overflow_the_filter)
 {
     uint64_t number = 0;
     for (int64_t step_ms = 1; step_ms < 5000; step_ms = step_ms * 3 / 2 + 1) {

@@ -3,7 +3,8 @@
 // calls continue, and the same state always gives the same bytes. Loading refuses a damaged
 // snapshot. The last tests cover custom objects, which a program defines and saves itself.
 //
-// Each test starts with an empty host (see objects_host.h) and one session, of the node gw-01.
+// Each test starts with an empty host (see objects_host.h) and one session, of the node gw-01. A
+// session is the client on whose behalf calls are made, and can own locks and dict entries.
 
 #include "harness/test.h"
 #include "objects_host.h"
@@ -16,7 +17,7 @@ static struct host host;
 
 static void set_up(void)
 {
-    host.bytes_max = 0; // without forking, an earlier test's limit would remain
+    host.bytes_max = 0; // with CK_FORK=no, an earlier test's limit would remain
     host.ops = NULL;
     host_begin(&host);
     host_open(&host, "gw-01");
@@ -291,7 +292,8 @@ static int failing_save(void *object, int (*write)(void *to, const void *bytes, 
     return ((struct sum *)object)->value == 0 ? -1 : sum_save(object, write, to);
 }
 
-// The first save runs just before a call changes the object.
+// failing_save() fails while the sum is 0. A running snapshot saves the object just before a call
+// changes it, so the first snapshot sees 0 and fails. The second sees 1 and succeeds.
 TEST(a_failed_save_is_reported)
 {
     uint8_t bytes[1000];

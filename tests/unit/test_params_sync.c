@@ -7,6 +7,12 @@
 // Times are in seconds. m starts with version 5, a cycle of 10 s and a gap of 1.5 s. In a
 // transcript, "> vers 5" means that m sends its set of version 5, "setup 6 by y" that it adopts y's
 // version 6, and "V1: y" that it rejects y's set.
+//
+// A node is listening after it has connected, while it looks for a running group. It is pending
+// during the gap after its beacon, and holding while it then has the turn. An outsider is a node
+// that is not on the ring. A locked node accepts no set from other nodes. A Python node runs the
+// Python library asyncactor instead of actord. "Run 1" is the run of a looped test in which `_i` is
+// 1.
 
 #include "harness/test.h"
 #include "script.h"
@@ -69,8 +75,10 @@ static void receive_set_from_y(int64_t version, int cycle_s)
 // --- Which set wins ----------------------------------------------------------------------------
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
-CASE("V1: which set stands");
+CASE("V1: which set wins");
 
+// Each row is a set from y, and m's transcript. Between equally used sets of the same version, the
+// one whose CBOR encoding sorts higher wins. Here that is the one with the longer cycle.
 static const struct {
     int64_t version;
     int cycle_s;
@@ -79,7 +87,7 @@ static const struct {
     {6, 10, "5.000 setup 6 by y\n"},
     {4, 10, "5.000   V1: y\n5.750 > vers 5\n"},
     {5, 10, ""},
-    {5, 11, "5.000 setup 5 by y\n5.000 > vers 5\n"}, // the higher encoding breaks a tie
+    {5, 11, "5.000 setup 5 by y\n5.000 > vers 5\n"},
     {5, 9, "5.000   V1: y\n5.750 > vers 5\n"},
 };
 
@@ -108,7 +116,7 @@ TEST(v1_locked_node_rejects_and_reports_a_higher_set)
     given_ring("a m b");
     receive_set_from_y(6, 9);
     at(s, 9);
-    expect(s, "5.000   V1: y\n" // only for the first rejected set
+    expect(s, "5.000   V1: y\n" // this line appears only for the first rejected set
               "5.000 ! new parameters, while ours are locked\n");
     receive_set_from_y(6, 8);
     expect(s, "9.000 ! new parameters, while ours are locked\n");
@@ -126,7 +134,7 @@ TEST(v1_locked_node_responds_to_an_older_set)
 
 // --- Equal versions: the set that is in use wins ---------------------------------------------
 
-CASE("V1: who takes over whose");
+CASE("V1: the more widely used set wins at equal versions");
 
 static void given_alone(void)
 {
@@ -140,9 +148,10 @@ static void given_group(void)
     given_ring("a m b");
 }
 
-// `begin` determines how widely m's set is used, and `theirs` how widely y's is: for no beacon yet,
-// by a lone node, or by a group. The flags show whether m adopts y's set of the same version if its
-// encoding is lower, and if it is greater.
+// `begin` determines how widely m's set is used, and `theirs` how widely y's is. A newcomer's set
+// is unused, because no beacon has been sent with it. Both sets have the same version. The flags
+// show whether m adopts y's set if its encoding sorts lower than that of m's, and if it sorts
+// higher.
 static const struct {
     void (*begin)(void);
     enum params_usage theirs;
@@ -250,7 +259,8 @@ TEST(v1_set_counts_as_used_once_a_node_with_it_sends_a_beacon, .loops = 2)
     ck_assert_int_eq(strstr(transcript(s), "setup 5 by y") != NULL, _i == 1);
 }
 
-// x sends m's set, but as unused. That would not convince a lone node, so m must still respond.
+// x sends the same set as m, but reports it as unused. An unused set can lose against a lone
+// node's, so x's `vers` does not replace m's response.
 TEST(v1_vers_of_a_newcomer_does_not_cancel_the_response)
 {
     struct params own = initial_set;
@@ -265,7 +275,7 @@ TEST(v1_vers_of_a_newcomer_does_not_cancel_the_response)
 
 // --- Which node responds to an older set -------------------------------------------------------
 
-CASE("V1: who answers an older set");
+CASE("V1: which node responds to an older set");
 
 static const struct {
     const char *ring, *response;
@@ -309,7 +319,7 @@ TEST(v1_holder_responds_at_once_even_after_the_next_beacon)
               "19.100 > vers 5\n");
 }
 
-TEST(v1_response_of_another_node_cancels_the_own_response)
+TEST(v1_node_cancels_its_response_if_another_node_responds_first)
 {
     given_ring("a m b");
     receive_set_from_y(4, 9);
@@ -436,7 +446,7 @@ static const struct {
     int cycle_s;
     const char *end;
 } turn_ends[] = {
-    {8, "18.417 untag end\n"},  // 10.5 + 8 - slack
+    {8, "18.417 untag end\n"},  // beacon at 10.5 s + cycle - a margin for late timers
     {12, "20.415 untag end\n"}, // a longer cycle does not extend the turn
 };
 
@@ -464,7 +474,7 @@ TEST(v1_pending_turn_gets_the_length_of_the_new_cycle)
 
 // --- A set from this node's program ------------------------------------------------------------
 
-CASE("V1: a set of the host's");
+CASE("V1: a set from the program");
 
 TEST(v1_set_from_the_program_is_adopted_and_sent)
 {

@@ -65,6 +65,7 @@ TEST(groups_keep_the_order_of_the_command_line)
     settings_free(&settings);
 }
 
+// getopt keeps its position in a global variable, which settings_read() must reset.
 TEST(second_command_line_is_parsed_from_its_start)
 {
     struct settings settings;
@@ -340,8 +341,10 @@ TEST(too_many_tags_are_refused)
     settings_free(&settings);
 }
 
-// Inserting each name at its place would take minutes, and so exceed the test's time limit.
-TEST(many_expected_names_are_sorted_without_repeats)
+// The option --expected names a node that should be present. The test adds each name twice, in
+// descending order. If the list were kept sorted at each insertion, instead of being sorted once at
+// the end, the test would take minutes and exceed its time limit.
+TEST(many_names_of_expected_nodes_are_sorted_and_deduplicated)
 {
     enum { NAMES = 600000 };
     static char names[NAMES][12];

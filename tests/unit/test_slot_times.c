@@ -2,6 +2,11 @@
 // Tests the functions that compute how long a node waits after the head's beacon before it sends
 // its own. The head is the sender of the latest beacon. The expected times are those of the table
 // in rule D1 of doc/protocol/beacons.md. A delay `d` stands for cycle + d gap.
+//
+// The ring is a node's list of the latest senders, and the schedule is the order in which nodes are
+// due to send next. Position 0 sends first, and each later position only if all before it fail. An
+// unscheduled node has no position. A Python node runs the Python library asyncactor instead of
+// actord.
 
 #include "core/election/slot_times.h"
 #include "harness/test.h"
@@ -19,9 +24,10 @@ static const struct params params = {.cycle_ns = 10 * NS_PER_S, .gap_ns = 2 * NS
 
 CASE("Nodes in the schedule");
 
+// With `may_overlap_head`, position 0 may send during the last gap of the head's turn.
 static const struct {
     uint32_t position;
-    bool head_yields, python_in_order;
+    bool may_overlap_head, has_python_node;
     double d;
 } positions[] = {
     // All nodes run actord.
@@ -49,8 +55,8 @@ static const struct {
 
 TEST(d1_each_position_has_its_delay, .loops = COUNT(positions))
 {
-    struct slot_position order = {positions[_i].position, positions[_i].head_yields,
-                                  positions[_i].python_in_order};
+    struct slot_position order = {positions[_i].position, positions[_i].may_overlap_head,
+                                  positions[_i].has_python_node};
     ck_delay(slot_times_scheduled_ns(&params, &order), positions[_i].d);
 }
 
@@ -72,6 +78,7 @@ TEST(d1_the_longest_gap_does_not_overflow)
 
 CASE("Other delays");
 
+// The ring is alive if its head and another of its nodes can take turns.
 TEST(d1_unscheduled_node_waits_an_extra_cycle_if_the_ring_is_alive)
 {
     ck_delay(slot_times_unscheduled_ns(&params, 0, false), 2.4);
@@ -88,12 +95,15 @@ TEST(d1_node_that_is_not_ready_waits_4_6_gaps_longer)
     ck_delay(slot_times_not_ready_ns(&params, slot_times_head_ns(&params)), 2.7 + 4.6);
 }
 
+// If the next beacon comes later than this limit, the node at position 0 has missed its turn.
 TEST(e1_limit_for_a_missed_turn_is_later_after_a_python_head)
 {
     ck_delay(slot_times_missed_turn_ns(&params, true), 0.25);
     ck_delay(slot_times_missed_turn_ns(&params, false), 1);
 }
 
+// A node that is alone renews its turn with an early beacon. The slack is the margin for late
+// timers and clock drift.
 TEST(d2_renewal_is_sent_two_slacks_before_the_regular_time)
 {
     // The regular time is cycle - gap, and slack = gap/20 + cycle/1000 = 0.11 s.
@@ -104,6 +114,7 @@ TEST(d2_renewal_is_sent_two_slacks_before_the_regular_time)
 
 CASE("Spreading the unscheduled nodes");
 
+// `spread` is a number that differs between nodes, so that they do not all send at the same time.
 static int64_t unscheduled_delay(uint64_t spread)
 {
     return slot_times_unscheduled_ns(&params, spread, false);
@@ -133,7 +144,7 @@ CASE("Properties of the table");
 
 TEST(d1_each_later_position_waits_longer, .loops = 4)
 {
-    struct slot_position order = {.head_yields = _i & 1, .python_in_order = _i & 2};
+    struct slot_position order = {.may_overlap_head = _i & 1, .has_python_node = _i & 2};
     int64_t previous_ns = 0;
     for (order.position = 0; order.position < 5; order.position++) {
         int64_t delay_ns = slot_times_scheduled_ns(&params, &order);
@@ -152,8 +163,9 @@ TEST(d1_each_later_position_waits_longer, .loops = 4)
 // limit for a missed turn must still separate position 0 from position 1.
 TEST(e1_limit_for_a_missed_turn_separates_positions_0_and_1_at_any_latency, .loops = 2)
 {
-    struct slot_position order = {.position = 0, .head_yields = _i > 0, .python_in_order = _i == 0};
-    int64_t miss_limit_ns = slot_times_missed_turn_ns(&params, order.head_yields);
+    struct slot_position order = {
+        .position = 0, .may_overlap_head = _i > 0, .has_python_node = _i == 0};
+    int64_t miss_limit_ns = slot_times_missed_turn_ns(&params, order.may_overlap_head);
     ck_assert_int_le(slot_times_scheduled_ns(&params, &order) + params.gap_ns, miss_limit_ns);
     order.position = 1;
     ck_assert_int_ge(slot_times_scheduled_ns(&params, &order) - params.gap_ns, miss_limit_ns);

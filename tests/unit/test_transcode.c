@@ -31,7 +31,7 @@ static size_t encode(const struct message *m, uint8_t *packet, size_t size)
 
 // --- Packets recorded on Serf from Python nodes of asyncactor 0.24 ------------------------------
 
-CASE("translate");
+CASE("transcode");
 
 #define PYTHON_INIT "\x82\xa1t\xa4init\xa4node\xa1\x61"
 #define PYTHON_VERS                                                                     \
@@ -111,7 +111,7 @@ TEST(a_beacon_is_written_as_messagepack)
     }
 }
 
-TEST(seconds_are_doubles_and_force_in_is_a_boolean)
+TEST(vers_encodes_times_as_doubles_and_the_parameter_force_in_as_a_boolean)
 {
     const struct message m = {
         .type = MESSAGE_VERS, .node = name_of("a"), .params = params_default, .nonce = NONCE_MAX};
@@ -125,8 +125,8 @@ TEST(seconds_are_doubles_and_force_in_is_a_boolean)
     ck_assert_int_eq(params_compare(&again.params, &m.params), 0);
 }
 
-// Values of every kind, and at the edges of each, as CBOR. The test translates each to MessagePack
-// and back.
+// CBOR values of every type, some at the limits of their range or encoding. The test converts each
+// to MessagePack and back.
 static const struct {
     const uint8_t *cbor;
     size_t len;

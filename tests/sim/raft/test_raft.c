@@ -392,7 +392,7 @@ TEST(removed_leader_lets_a_retained_lease_run_out)
     }
 }
 
-CASE("whoever_stores_last_hears_at_once_what_is_committed");
+CASE("last_follower_to_store_gets_the_commit_index_at_once");
 
 // Otherwise that follower's own calls would get their responses only with the next heartbeat.
 TEST(last_follower_to_store_gets_the_commit_index_at_once)
@@ -412,7 +412,7 @@ TEST(last_follower_to_store_gets_the_commit_index_at_once)
 
 // --- Random and invalid messages -----------------------------------------------------------------
 
-CASE("nothing_that_is_heard_ends_a_member");
+CASE("random_messages_never_crash_a_member");
 
 // Draws a message whose fields are close to plausible values, because those reach the most code.
 static struct raft_message draw_message(struct prng *prng, const struct raft *raft,
