@@ -14,6 +14,7 @@ from cases import case
 from clock import Skip, check, check_duration, now, wait_until
 from ctl import ACTORCTL, Runner, ask, ctl
 from incident_history import await_entry, pair, server_of, stored
+from member_program import await_leader, start_listener
 from processes import Node
 from proxy import Proxy
 from served_pair import keepers_of
@@ -52,6 +53,20 @@ def history_merges_and_survives(world: World) -> None:
         await_entry(world, new, cause=cause)
     check(new.said("renamed to"), "the damaged file is not reported")
     check("\tplanned\tmove\t" in ctl(new, "history").stdout, ctl(new, "history"))
+
+
+@case(seconds=40, timing=DEFAULTS)
+def history_says_that_a_leader_has_left(world: World) -> None:
+    """A program gives no cause. Every agent's sentence says that it has left, and calls that no planned change."""
+    world.start_broker()
+    program = start_listener(world, "p", "competing")
+    await_leader(world, program, "p")
+    agents = [stored(world, name) for name in "ab"]
+    wait_until(now() + 15)
+    program.terminate()
+    for agent in agents:
+        entry = await_entry(world, agent, cause="unknown", planned=False, detail=None)
+        check(entry["summary"].startswith("p left the group; "), entry)
 
 
 @case(seconds=15, timing=STEADY, partitioned=True)

@@ -166,6 +166,25 @@ TEST(best_knowledge_dates_an_outage)
     free(table.list);
 }
 
+TEST(leave_replaces_only_an_unknown_cause)
+{
+    struct incident_table table = {0};
+    struct incident account = {.from = "a", .to = "b", .next = 1, .outage_ms = -1}, received;
+    assert_summary(&table, account, "a stopped leading for an unknown cause; b took over");
+
+    account.has_left = true;
+    json_t *packet = incident_encode(&account);
+    ck_assert(incident_decode(packet, &received));
+    json_decref(packet);
+    assert_summary(&table, received, "a left the group; b took over");
+    account.has_left = false; // as an earlier release passes the entry on
+    assert_summary(&table, account, "a left the group; b took over");
+
+    account.cause = INCIDENT_AGENT_CRASHED;
+    assert_summary(&table, account, "a lost its agent to a crash or a kill; b took over");
+    free(table.list);
+}
+
 // --- The exchange, over a network that reorders ---
 
 CASE("history: convergence");

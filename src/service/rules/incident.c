@@ -227,6 +227,7 @@ static void absorb(struct incident *into, const struct incident *old)
         into->after_ms = MAX(into->after_ms, old->after_ms);
         into->alive_ms = MAX(into->alive_ms, old->alive_ms);
         into->is_undelivered |= old->is_undelivered;
+        into->has_left |= old->has_left;
         into->ticket = old->ticket;
         into->is_abandoned = old->is_abandoned;
         into->learned_ns = old->learned_ns;
@@ -332,15 +333,16 @@ uint32_t incident_extra_hash(const struct incident *incident)
 #define ENCODING "IIIII i bb sssss"
 
 // The positions of the optional members.
-enum { AT_AFTER = 13, AT_ALIVE, AT_UP, AT_UNDELIVERED };
+enum { AT_AFTER = 13, AT_ALIVE, AT_UP, AT_UNDELIVERED, AT_LEFT };
 
 json_t *incident_encode(const struct incident *incident)
 {
-    return json_pack("[" ENCODING " IIIb]", incident->first, incident->last, incident->next,
+    return json_pack("[" ENCODING " IIIbo*]", incident->first, incident->last, incident->next,
                      incident->time_ms, incident->outage_ms, incident->count, incident->ends_role,
                      incident->is_sent, incident_code(incident->cause), incident->from,
                      incident->to, incident->resource, incident->detail, incident->after_ms,
-                     incident->alive_ms, incident->up_ms, incident->is_undelivered);
+                     incident->alive_ms, incident->up_ms, incident->is_undelivered,
+                     incident->has_left ? json_true() : NULL);
 }
 
 json_int_t incident_position(const json_t *json)
@@ -376,6 +378,7 @@ bool incident_decode(json_t *json, struct incident *incident)
     incident->alive_ms = incident_time(json_array_get(json, AT_ALIVE));
     incident->up_ms = incident_time(json_array_get(json, AT_UP));
     incident->is_undelivered = json_is_true(json_array_get(json, AT_UNDELIVERED));
+    incident->has_left = json_is_true(json_array_get(json, AT_LEFT));
     incident->time_ms = MIN(MAX(incident->time_ms, 0), TIME_MAX_MS);
     incident->outage_ms = MIN(MAX(incident->outage_ms, -1), INT64_MAX / 2 / NS_PER_MS);
     incident->count = MIN(MAX(incident->count, 1), REPEATS_MAX);
@@ -399,6 +402,10 @@ json_t *incident_to_json(const struct incident *incident, const char *began)
     const char *phrase = causes[incident->cause].phrase;
     if (incident->cause == INCIDENT_STOP && incident->ends_role) {
         phrase = "stopped the service as ordered"; // the order has an entry of its own
+    }
+    // That proves no orderly stop: the leave may be that of a process which has followed a crash.
+    if (incident->cause == INCIDENT_UNKNOWN && incident->has_left) {
+        phrase = "left the group";
     }
     sentence_add(summary, "", "%s %s", incident->from, phrase);
     sentence_add(about, "", "%s", incident->resource);

@@ -73,6 +73,7 @@ struct incident {
     json_int_t alive_ms; // the last time at which the role is known to have been held
     json_int_t up_ms;    // when the service ran again, if the successor has not seen it end
     bool is_undelivered; // the attempts have ended, but a receiver has not accepted it
+    bool has_left;       // the successor has seen `from` leave the group; no hash covers this
     // Neither stored nor exchanged:
     bool is_unshared;   // another host may lack this state of the entry
     uint64_t ticket;    // its place in this host's queue of notifications; 0: not queued

@@ -274,6 +274,7 @@ static void follow_takeover(struct tenures *tenures, int64_t now_ns)
     if (previous->is_watched && previous->is_silent && !previous->has_left) {
         end.cause = INCIDENT_SILENT;
     }
+    end.has_left = previous->is_watched && previous->has_left;
     end.next = tenures->current.epoch;
     memcpy(end.to, tenures->current.node, sizeof end.to);
     if (tenures->up_ns != 0 && previous->down_ns != 0) {
