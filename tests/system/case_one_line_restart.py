@@ -285,6 +285,39 @@ def line_phone_gets_only_what_matters(world: World) -> None:
     site.expect_quiet(10, 3)
 
 
+@case(seconds=600, timing=DEFAULTS, slack=0.05)
+def line_alerts_recall_a_failing_command(world: World) -> None:
+    """A host's return is no all-clear while the command keeps failing. After the repair, alerts omit the command."""
+    site, recall = Site(world, "ab"), "The command was last reported as failing."
+    site.expect_quiet(60)
+    site.deploy_badly()
+    check("keeps failing" in site.await_text(1, 45), site.texts())
+    site.stop("a")
+    check(site.await_text(2, 180).startswith(f"1 of 2 is missing. {recall}"), site.texts())
+    site.start("a")  # it has no state directory, and so learns the history from b
+    check(site.await_text(3, 500).startswith(f"all 2 are there. {recall}"), site.texts())
+
+    site.broken.unlink()
+    check("works again" in site.await_text(4, 180), site.texts())
+    site.stop("b")
+    check(site.await_text(5, 400).startswith("1 of 2 is missing. New"), site.texts())
+
+
+@case(seconds=150, timing=DEFAULTS, slack=0.05)
+def line_alarm_says_whether_the_command_runs(world: World) -> None:
+    """Without the broker, a standby says that it does not run the command, and a leader does once its lease is over."""
+    short, long = Site(world, "a", "--hold"), Site(world, "b", "--hold", "--lease", "23", "--alert-wait", "3")
+    long.job.await_start(30)
+    long.start("c")
+    long.expect_quiet(60)
+    world.broker.kill()
+    long.await_text(2, 12)
+    leader, standby = sorted(long.texts())
+    check(long.lines["b"].is_running() and "command" not in leader, leader)
+    check(standby.endswith(". c does not run the command meanwhile."), standby)
+    check(short.await_text(1, 90).endswith(". a does not run the command meanwhile."), short.texts())
+
+
 @case(seconds=3600 * HOURS, timing=DEFAULTS, cpu_limit=120 * HOURS, slack=0.05)
 def line_phone_is_quiet_through_restarts(world: World) -> None:
     """For HOURS hours, a line or the broker is away for under 20 s every ten minutes, and no message comes."""

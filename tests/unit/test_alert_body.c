@@ -341,6 +341,25 @@ TEST(unreported_blindness_follows_the_headline)
     ck_assert_ptr_null(strstr(text(), "broker"));
 }
 
+TEST(alert_about_hosts_recalls_a_failing_command)
+{
+    add(2, "p", NAME_ONLINE, NULL);
+    request.is_command_failing = true;
+    ck_assert_str_eq(text(), "g: all 2 are there. The command was last reported as failing.");
+    change_after(0, 1, NAME_OFFLINE);
+    ck_assert_str_eq(text(),
+                     "g: 1 of 2 is missing. The command was last reported as failing. New: p1.");
+}
+
+TEST(alarm_about_the_broker_says_that_the_command_does_not_run)
+{
+    request.blindness = "no link";
+    request.server = alert_server("mqtt://b.example");
+    request.is_command_barred = true;
+    ck_assert_str_eq(text(), "g: a cannot tell who is missing: no link. Broker b.example. "
+                             "a does not run the command meanwhile.");
+}
+
 TEST(lists_and_text_are_bounded)
 {
     static const char prefix[] = "üüüüüüüüüüüüüüüüüüüüüüüüü";

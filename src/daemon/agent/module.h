@@ -205,6 +205,8 @@ struct module {
     void (*test_receivers)(void *self, struct agent_group *group, const char *text);
     // Appends an entry of notifier_describe() for each of those receivers.
     void (*list_receivers)(void *self, const struct agent_group *group, struct json_t *list);
+    // Sets `*is_failing` if the group's last message on its command says that it keeps failing.
+    void (*recall_command)(void *self, const struct agent_group *group, bool *is_failing);
     // Called before this node leaves a group. The module may still receive events of that group.
     void (*leave)(void *self, struct agent_group *group);
     // Whether the event loop must keep running for this module at shutdown, after the connection to

@@ -135,6 +135,10 @@ static void write_headline(struct survey *survey)
                        request->has_broker ? "could not reach the broker" : "was cut off",
                        alert_duration(request->unreported_blind_ns / NS_PER_S).text);
     }
+    // Otherwise "all are there" would read as an all-clear.
+    if (request->is_command_failing) {
+        alert_text_add(text, " The command was last reported as failing.");
+    }
 }
 
 static struct alert_list list(struct survey *survey, const char *heading, size_t limit)
@@ -174,6 +178,10 @@ static void write_blindness(struct alert_text *text, const struct alert_request 
         alert_text_add(text, " %s %s%s%s.", request->has_broker ? "Broker" : "Transport",
                        request->server.text, request->failure.text[0] != '\0' ? ": " : "",
                        request->failure.text);
+    }
+    if (request->is_command_barred) {
+        alert_text_add(text, " %s does not run the command meanwhile.",
+                       alert_word(request->node).text);
     }
 }
 

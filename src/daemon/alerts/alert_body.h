@@ -19,7 +19,9 @@ struct alert_request {
     const char *test;                  // the operator's text, which may be empty; NULL: no test
     int64_t unreported_blind_ns;       // see struct alert_sender
     bool has_broker;
-    bool lacks_stations; // the last message came from an agent that follows them
+    bool lacks_stations;     // the last message came from an agent that follows them
+    bool is_command_failing; // the group's last message on its command says that it keeps failing
+    bool is_command_barred;  // this agent has a command, but neither the role nor a link to win it
 };
 
 // The changes belong to the ordinary message that follows a test or a blind one.

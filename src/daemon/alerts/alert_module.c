@@ -154,6 +154,16 @@ static void describe_blindness(struct alert_request *request, const struct agent
     actor_link_transports(link, note_transport, request);
 }
 
+static bool is_command_barred(const struct agent_group *group)
+{
+    // A long lease or a witness may keep the role without a link.
+    if (group->is_steady || group->is_stopping) {
+        return false;
+    }
+    // A standby that lacks only the stations' broker can take over at any time.
+    return group->agent->settings->command != NULL && !actor_link_is_up(group->agent->link);
+}
+
 // Returns NULL if out of memory. A retry with the same news has the same `id`.
 static char *compose(const struct receiver *to, const struct alert_times *times, const char *test)
 {
@@ -173,6 +183,9 @@ static char *compose(const struct receiver *to, const struct alert_times *times,
                                         to->sender.last.set.has_stations && !missing->has_stations};
     if (request.blindness != NULL) {
         describe_blindness(&request, group->agent);
+        request.is_command_barred = is_command_barred(group);
+    } else {
+        CALL_MODULES(group->agent, recall_command, group, &request.is_command_failing);
     }
     int64_t time_ns = test != NULL ? times->now_ns : to->sender.last.time_ns;
     uint64_t id = murmur_mix((uint64_t)time_ns) + missing->hash;

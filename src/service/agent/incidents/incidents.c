@@ -542,6 +542,16 @@ static void list_receivers(void *self, const struct agent_group *group, json_t *
     }
 }
 
+// The verdict would not do, because that of a host which was cut off is stale.
+static void recall_command(void *self, const struct agent_group *group, bool *is_failing)
+{
+    (void)self;
+    if (history_of(group) != NULL) {
+        const struct incident *open = find_open(history_of(group), INCIDENT_FAILED);
+        *is_failing = open != NULL && job_failure_is_message(open);
+    }
+}
+
 static void on_verdict(void *self, struct agent_group *group, const char *json)
 {
     (void)self;
@@ -642,6 +652,7 @@ const struct module incidents_module = {.open = open_incidents,
                                         .add_causes = add_causes,
                                         .test_receivers = test_receivers,
                                         .list_receivers = list_receivers,
+                                        .recall_command = recall_command,
                                         .verdict = on_verdict,
                                         .reload = on_reload,
                                         .part = on_part,
