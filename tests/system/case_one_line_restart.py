@@ -318,6 +318,17 @@ def line_alarm_says_whether_the_command_runs(world: World) -> None:
     check(short.await_text(1, 90).endswith(". a does not run the command meanwhile."), short.texts())
 
 
+@case(seconds=20, timing=DEFAULTS)
+def line_test_fails_for_a_url_without_scheme(world: World) -> None:
+    """The shell would end the manual's URL at its &, and report success. The log names only the host."""
+    job = Job(world)
+    line = job.start("--restart", "--on", "alert,incident=127.0.0.1/SECRET?tpl=1&m={{.text}}")
+    job.await_start()
+    done = ctl(line, "notify", "--test")
+    check(done.returncode == 1 and (done.stdout + done.stderr).count("https:// is missing") == 2, done)
+    check(line.said("hook on alert: 127.0.0.1: ") and not line.said("SECRET"), line.log)
+
+
 @case(seconds=3600 * HOURS, timing=DEFAULTS, cpu_limit=120 * HOURS, slack=0.05)
 def line_phone_is_quiet_through_restarts(world: World) -> None:
     """For HOURS hours, a line or the broker is away for under 20 s every ten minutes, and no message comes."""

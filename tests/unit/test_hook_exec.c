@@ -256,3 +256,30 @@ TEST(event_waits_until_file_descriptors_are_available)
     ck_assert_str_eq(read_output(), "a\nb\n");
     free_hooks(programs);
 }
+
+static const struct {
+    const char *hook, *host; // NULL: a real command, or one whose failure the shell reports
+} words[] = {
+    {"alert=ntfy.sh/SECRET?tpl=1&m={{.text}}", "ntfy.sh"},
+    {"alert= ntfy/SECRET?tpl=1&", "ntfy"},
+    {"alert=[::1]:80?key=SECRET&a=1", "[::1]:80"},
+    {"alert=me:SECRET@ntfy.sh/a?b=1&c=2", "...@ntfy.sh"},
+    {"alert=https://ntfy.sh/SECRET?tpl=1&m={{.text}}", NULL},
+    {"alert=ntfy.sh/SECRET?tpl=1", NULL},
+    {"alert=curl ntfy.sh/SECRET?tpl=1&m=2", NULL},
+    {"alert=hooks.d/page-?.sh&&hooks.d/second", NULL},
+    {"alert=hooks.d/later&wait", NULL},
+    {"alert=hooks.d/page;A=$?&&B=1", NULL},
+};
+
+TEST(url_without_scheme_is_told_from_a_command, .loops = sizeof words / sizeof *words)
+{
+    struct hook hook;
+    ck_assert_ptr_null(hook_spec_parse(words[_i].hook, &hook));
+    ck_assert_int_eq(hook_action_is_bare_url(&hook.task), words[_i].host != NULL);
+    if (words[_i].host != NULL) {
+        const struct printable name = hook_receiver_name(&hook.task);
+        ck_assert_str_eq(name.text + strspn(name.text, " "), words[_i].host);
+    }
+    hook_action_free(&hook.task);
+}

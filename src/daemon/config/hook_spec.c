@@ -3,6 +3,7 @@
 
 #include "base/format/duration.h"
 #include "base/format/edit_distance.h"
+#include "base/format/url.h"
 #include "base/util/hash.h"
 #include "base/util/time_units.h"
 #include "parts.h"
@@ -219,6 +220,21 @@ const char *hook_action_shell_command(const struct hook_action *task)
     return strcmp(words[0], "/bin/sh") == 0 && strcmp(words[1], "-c") == 0 ? words[2] : NULL;
 }
 
+bool hook_action_is_bare_url(const struct hook_action *task)
+{
+    const char *word = hook_action_shell_command(task);
+    if (word == NULL) {
+        return false;
+    }
+    word += strspn(word, " \t");
+    // In a real command, the shell's syntax comes before any question mark.
+    const char *query = word + strcspn(word, "?<>|;&$=()'\"`");
+    if (*query != '?' || strpbrk(word, " \t\n") != NULL) {
+        return false;
+    }
+    return strchr(query, '&') != NULL && strchr(query, '=') != NULL;
+}
+
 struct printable hook_action_name(const struct hook_action *task)
 {
     char url[PRINTABLE_MAX_BYTES];
@@ -237,6 +253,10 @@ struct printable hook_action_name(const struct hook_action *task)
 struct printable hook_receiver_name(const struct hook_action *task)
 {
     struct printable name = hook_action_name(task);
+    if (hook_action_is_bare_url(task)) {
+        url_hide_secrets(name.text, sizeof name.text, hook_action_name(task).text);
+        name.text[strcspn(name.text, "/?")] = '\0';
+    }
     for (char *host = strstr(name.text, "://"); host != NULL; host = strstr(host, "://")) {
         host += strlen("://");
         const char *login_end = memrchr(host, '@', strcspn(host, "/?# "));

@@ -75,6 +75,10 @@ bool hook_action_equal(const struct hook_action *a, const struct hook_action *b)
 // Returns the command that the action passes to /bin/sh, or NULL for any other action.
 const char *hook_action_shell_command(const struct hook_action *task);
 
+// Whether the action is a shell command of one word, such as host/path?a=1&b=2. The shell would
+// start the first part in the background, take the second for an assignment, and report success.
+bool hook_action_is_bare_url(const struct hook_action *task);
+
 // Returns a name for the log: the program, the shell command, or the URL without credentials, query
 // and fragment.
 struct printable hook_action_name(const struct hook_action *task);

@@ -177,6 +177,8 @@ void notifier_send(struct notifier *notifier, const char *json, enum notifier_li
     notifier_begin(notifier, limit);
     if (json == NULL) {
         error = "out of memory";
+    } else if (hook_action_is_bare_url(&notifier->task)) {
+        error = "this looks like a URL, but https:// is missing at its start";
     } else if (notifier->task.words != NULL) {
         error = run_program(notifier, json);
     } else {
