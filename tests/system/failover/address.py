@@ -8,13 +8,14 @@ import statistics
 import time
 from collections.abc import Callable, Iterator
 
-from clock import Failure, Skip
+from clock import Failure, Skip, now
+from faults import Outcome
 from fleet import FORMING, Fleet, Member, Row, program
-from trials import KEEPALIVED, KEEPALIVED_FAST, LAN, MQTT, UDP, Cell, Figure, Result
+from trials import KEEPALIVED, KEEPALIVED_FAST, LAN, MQTT, UDP, Cell, Result
 
 ADDRESS, CLIENT = "10.77.0.99", "10.77.0.200"  # the first is also KeepalivedFleet's
 INTERVAL = 0.01  # between pings, and so the least that a trial can measure
-ORDERLY_MAX = 0.1
+ORDERLY_AIM = 0.1  # the machine's scheduling decides a time this short, so only the bound is a verdict
 
 
 class Client:
@@ -44,7 +45,7 @@ def stop(_fleet: Fleet, holder: Member) -> None:
 
 
 def address_cell(row: Row, name: str, fault: Callable[[Fleet, Member], None]) -> Cell:
-    def play(fleet: Fleet, number: int, count: int) -> Figure:
+    def play(fleet: Fleet, number: int, count: int) -> Outcome:
         if os.geteuid() != 0:
             raise Skip("addresses are given by root")
         fleet.start()
@@ -58,13 +59,16 @@ def address_cell(row: Row, name: str, fault: Callable[[Fleet, Member], None]) ->
         found = holders(fleet)
         if len(found) != 1:
             raise Failure(f"{len(found)} hosts have the address")
-        start = time.time()
+        began, start = now(), time.time()
         fault(fleet, found[0])
         fleet.expect("another holder", FORMING, lambda: set(holders(fleet)) - set(found), poll=1.0)
         moved = time.time()
         fleet.expect("answers from that holder", FORMING, lambda: client.answers(moved + 0.5), poll=0.5)
         answers = client.answers()
-        return Figure(max(b - a for a, b in itertools.pairwise(answers) if b > start), "s unanswered")
+        unanswered = max(b - a for a, b in itertools.pairwise(answers) if b > start)
+        # keepalived has only one bound.
+        label = "orderly stop" if fault is stop and row.transport != "vrrp" else "host silent"
+        return Outcome(0.0, unanswered, fleet.promise.bounds[label] + INTERVAL, began, "the outage is the address's")
 
     return Cell(row, 3, f"address-{name}", play, repeats=True)
 
@@ -74,17 +78,22 @@ def cells() -> list[Cell]:
     return [address_cell(row, name, fault) for row in rows for name, fault in (("silent", silence), ("stop", stop))]
 
 
+def outages(results: list[Result], row: Row, name: str) -> list[float]:
+    return [r.outcome.outage for r in results if r.outcome and r.cell.name == f"{row.name}/3/address-{name}"]
+
+
 def judge(results: list[Result]) -> Iterator[tuple[str, bool, str]]:
     """Yields the name, verdict and figures of each target whose cells have run."""
-
-    def values(row: Row, name: str) -> list[float]:
-        return [r.outcome.value for r in results if r.outcome and r.cell.name == f"{row.name}/3/address-{name}"]
-
     for row, rival in ((UDP, KEEPALIVED), (MQTT, KEEPALIVED), (LAN, KEEPALIVED_FAST)):
-        if (own := values(row, "silent")) and (other := values(rival, "silent")):
+        if (own := outages(results, row, "silent")) and (other := outages(results, rival, "silent")):
             median, limit = statistics.median(own), statistics.median(other)
             figures = f"median {median:.3f} s, worst {max(own):.3f} s; {rival.name} {limit:.3f} s, {max(other):.3f} s"
             yield f"target/{row.name}-address-silent", median <= limit, figures
-        if own := values(row, "stop"):
-            figures = f"median {statistics.median(own):.3f} s, worst {max(own):.3f} s, at most {ORDERLY_MAX} s"
-            yield f"target/{row.name}-address-stop", max(own) <= ORDERLY_MAX, figures
+
+
+def describe(results: list[Result]) -> Iterator[str]:
+    """Yields a line for each time that is measured, but not judged against its aim."""
+    for row in (UDP, MQTT, LAN):
+        if own := outages(results, row, "stop"):
+            times = f"median {statistics.median(own):.3f} s, worst {max(own):.3f} s"
+            yield f"figure {row.name}-address-stop: {times}; the aim is {ORDERLY_AIM} s"

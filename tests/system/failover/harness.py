@@ -166,6 +166,8 @@ def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
     if options.mode in ("long", "voting"):
         for target in (*targets.judge(results), *address.judge(results)):
             passed &= verdict(*target)
+        for line in address.describe(results):
+            print(line, flush=True)
     return passed
 
 
