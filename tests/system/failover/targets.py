@@ -39,7 +39,8 @@ def judge(results: list[Result]) -> Iterator[tuple[str, bool, str]]:
         ("lan-median", of("udp-lan/3/silent", median), 0.9, vrrp_fast),
         ("mqtt-killed-median", of(r"mqtt/\d/killed", median), 1.1, GAP),
         ("udp-packets", of("udp/5/idle", max), 1, 4.0),
-        ("udp-metered-packets", of("udp-metered/5/idle", max), 1, 0.35),
+        # A minute has up to 23 beacons, heartbeats and member lists, and the first one up to 3 digests of the register.
+        ("udp-metered-packets", of("udp-metered/5/idle", max), 1, 0.44),
         ("udp-false-failovers", of("udp/3/loss", max), 1, 0),
         ("mqtt-false-failovers", of("mqtt/3/loss", max), 1, 0),
     ]
