@@ -8,8 +8,7 @@
 //   [c b a]   [c b a]     the regular case: c follows b
 //   [d c b]   [d c b a]   this node has missed the beacon of c
 //   [c]       [c b a]     a lone beacon adds only its sender
-//   [y x]     [y x b a]   a history without the head replaces the ring, and the old ring fills it
-//   up
+//   [y x]     [y x b a]   a history without the head comes first, and the old ring follows
 #include "beacon_recv.h"
 
 #include "core/base/effects.h"

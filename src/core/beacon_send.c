@@ -180,8 +180,8 @@ void beacon_send_due(struct engine *e, struct effects *fx)
     if (e->now_ns < e->beacons.due_ns) {
         return;
     }
-    // A new turn overwrites the head's value. The beacon stays due, so another step follows at
-    // once.
+    // A new turn would overwrite the head's value. The beacon stays due for the next step, which
+    // follows at once.
     if (head_value_is_borrowed(e, fx)) {
         return;
     }

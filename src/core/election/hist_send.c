@@ -10,7 +10,7 @@
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
 
-// Apart from responses to newcomers, the group sends one `hist` about a head in this many gaps.
+// Two `hist` messages about one head are at least this many gaps apart, except those for newcomers.
 enum { HIST_INTERVAL_GAPS = 2 };
 
 void hist_send_init(struct engine *e)

@@ -304,6 +304,7 @@ void schedule_begin_turn(struct engine *e)
     struct node *head = nodes_get(&e->nodes, head_id(e));
     head->sent_slot = e->turn.slot;
 
+    // has_python_node() sees the last slot's expected outsider until the new one is stored.
     node_id expected = find_expected(e);
     e->schedule.lost_random_entry = false;
     if (expected == SELF && enters_at_random(e)) {

@@ -13,8 +13,10 @@
 
 // All offsets are in thousandths of a gap, and count from the end of the head's cycle.
 enum {
+    // The nodes without a position follow the last one, spread so that few of them collide.
     UNSCHEDULED = 2400,
     UNSCHEDULED_SPREAD = 200,
+    // The head comes last, so that the turn moves on whenever it can.
     REPEAT_TURN = 2700,
     // Position 0 has missed its turn. Position 1 cannot have sent earlier than this, even if it
     // received the head's beacon a gap before this node did.
