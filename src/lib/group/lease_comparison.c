@@ -35,10 +35,9 @@ void lease_comparison_heartbeat(struct actor *actor, const struct message *heart
     }
 
     state->has_warned = true;
-    link_log(
-        actor->link, ACTOR_LOG_WARNING,
-        "%s: the steady leader %s has a lease of %g s, and this node one of %g s, so a job can "
-        "run twice despite `hold`; give all hosts the same lease",
-        actor->group, actor->steady_leader, (double)leader_ns / NS_PER_S,
-        (double)own_ns / NS_PER_S);
+    link_log(actor->link, ACTOR_LOG_WARNING,
+             "%s: the steady leader %s has a lease of %g s, and this node one of %g s; `hold` "
+             "works as promised only if all hosts have the same lease",
+             actor->group, actor->steady_leader, (double)leader_ns / NS_PER_S,
+             (double)own_ns / NS_PER_S);
 }
