@@ -155,7 +155,7 @@ bool engine_has_candidate(const struct engine *e)
             return true;
         }
     }
-    return !e->config.preference.never;
+    return e->self.enabled && !e->config.preference.never;
 }
 
 struct value engine_value(const struct engine *e)

@@ -48,7 +48,7 @@ def log_of_a_standby_without_its_link(world: World) -> None:
 def log_of_a_group_without_candidates(world: World) -> None:
     """While no member may lead there is no member list, and no member blames the transport for that."""
     world.start_broker()
-    nodes = [world.node("a", "--profile", "minimal"), world.node("b", "--never")]
+    nodes = [world.node("a", "--profile", "minimal"), world.node("b", "--never"), world.node("c", "--disabled")]
     wait_until(now() + 90)
     check(nodes[1].said("no member is eligible"), nodes[1].log)
     check(not any(node.said("check that the transport") for node in nodes), [node.log for node in nodes])
