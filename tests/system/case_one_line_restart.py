@@ -329,6 +329,17 @@ def line_test_fails_for_a_url_without_scheme(world: World) -> None:
     check(line.said("hook on alert: 127.0.0.1: ") and not line.said("SECRET"), line.log)
 
 
+@case(seconds=100, timing=DEFAULTS, slack=0.05)
+def line_alarm_of_a_voter_omits_the_command(world: World) -> None:
+    """A voter's alarm about the broker does not say that it is idle, because a majority may elect it meanwhile."""
+    site = Site(world, "abc", "--alert-wait", "3", *(word for name in "abc" for word in ("--voters", name)))
+    site.job.await_start(30)
+    site.expect_quiet(60)
+    world.broker.kill()
+    site.await_text(2, 30)  # only two agents send this alarm
+    check(not any("command" in text for text in site.texts()), site.texts())
+
+
 @case(seconds=3600 * HOURS, timing=DEFAULTS, cpu_limit=120 * HOURS, slack=0.05)
 def line_phone_is_quiet_through_restarts(world: World) -> None:
     """For HOURS hours, a line or the broker is away for under 20 s every ten minutes, and no message comes."""

@@ -15,6 +15,8 @@
 #include "daemon/register/register_query.h"
 #include "daemon/verdict/rules/verdict.h"
 
+#include "asyncactor/voting.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -156,7 +158,11 @@ static void describe_blindness(struct alert_request *request, const struct agent
 
 static bool is_command_barred(const struct agent_group *group)
 {
-    // A long lease or a witness may keep the role without a link.
+    // Raft and a witness have their own connections, over which this node may yet win the role.
+    if (group->settings->is_strict || actor_config_voters(group->settings->config) > 0) {
+        return false;
+    }
+    // A long lease may keep the role without a link.
     if (group->is_steady || group->is_stopping) {
         return false;
     }
