@@ -80,10 +80,10 @@ static void add_detail(const struct progress_facts *facts, char text[SENTENCE_BY
     } else if (progress == PROGRESS_REFUSED) {
         sentence_add(text, ": ", "%s", op->response.error);
     } else if (progress == PROGRESS_SERVICE_FAILED) {
-        sentence_add(
-            text, " ",
-            "(%s), so the group tries another host; see `journalctl -u actord-serve` there",
-            op->failure[0] != '\0' ? op->failure : "see `actorctl history`");
+        sentence_add(text, " ",
+                     "(%s), so the group tries another host; read the log of actord-serve, or of "
+                     "the line, there",
+                     op->failure[0] != '\0' ? op->failure : "see `actorctl history`");
     } else if (progress == PROGRESS_UNABLE) {
         sentence_add(text, "", ": ");
         verdict_explain(host, host_hindrance(host, MAX(op->runners, 1), facts->view->now_ns), NULL,

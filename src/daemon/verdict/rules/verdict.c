@@ -27,9 +27,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_WAITING_FOR_ALL] =
         {"waiting-for-all", LEVEL_FAILED, false,
          "start or repair that host; if its data are lost, run `actorctl start --force` here"},
-    [CAUSE_NO_LEADER] =
-        {"no-leader", LEVEL_FAILED, false,
-         "start, enable or repair enough members; `actorctl why` shows the election"},
+    [CAUSE_NO_LEADER] = {"no-leader", LEVEL_FAILED, false,
+                         "start, enable or repair enough members, or the link if the log shows "
+                         "that it keeps failing; `actorctl why` shows the election"},
     [CAUSE_VOTING_UNSAFE] =
         {"voting-unsafe", LEVEL_FAILED, false,
          "act before the network splits; see Voting in doc/failover/failures.md"},
