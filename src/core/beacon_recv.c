@@ -8,7 +8,7 @@
 //   [c b a]   [c b a]     the regular case: c follows b
 //   [d c b]   [d c b a]   this node has missed the beacon of c
 //   [c]       [c b a]     a lone beacon adds only its sender
-//   [y x]     [y x b a]   a history without the head comes first, and the old ring follows
+//   [y x]     [y x b a]   a history that lacks the head goes in front of the old ring
 #include "beacon_recv.h"
 
 #include "core/base/effects.h"
@@ -85,7 +85,7 @@ static void adopt_history(struct engine *e, const struct received_turn *received
     ring_fill(&e->turn.ring, &old_ring, ring_size(e));
     schedule_assume_entry(e, received->sender);
 
-    // If the new head loses a collision, the rest of its ring remains.
+    // If the new head loses a collision, undo_turn() removes only that head from the adopted ring.
     struct ring *previous = &e->turn.previous_ring;
     previous->count = e->turn.ring.count - 1;
     memcpy(previous->ids, e->turn.ring.ids + 1, previous->count * sizeof *previous->ids);
@@ -119,7 +119,7 @@ static void start_turn(struct engine *e, bool is_new_slot, struct effects *fx)
 {
     e->turn.head.follower = NODE_ABSENT;
     if (is_new_slot) {
-        // A late turn casts doubt on the nodes that were scheduled before it (rules H4, E1).
+        // If the turn is late, the nodes that were scheduled before it may be dead (rules H4, E1).
         doubt_turn_begins(e);
         node_id silent = schedule_count_miss(e);
         if (silent != NODE_ABSENT) {
@@ -185,7 +185,8 @@ static void handle_duplicate(struct engine *e, const struct received_turn *recei
 
     head->learned_ns = e->now_ns;
     head->by_beacon = true;
-    // Only a turn that is known from its beacon must bring a member list (rule S2).
+    // The head must publish a member list in its turn. This node waits for that list only once it
+    // has the head's own beacon (rule S2).
     if (was_known_by_hist) {
         index_turn_begins(e, fx);
     }
@@ -222,7 +223,8 @@ static void note_beacon(struct engine *e, node_id id, bool is_early)
     }
     sender->beacon_ns = e->now_ns;
     sender->is_early = is_early;
-    // The `vers` of a node that is not ready leaves the sender alone (D2), so it is no evidence.
+    // A node that is not ready does not keep the sender from being alone (D2), so its `vers` is no
+    // evidence.
     sender->vers_sent_ns = is_ready(e) ? e->vers.last_vers_ns : LONG_AGO_NS;
 }
 
@@ -255,8 +257,8 @@ void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx)
 
 void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx)
 {
-    // A node that has stopped sending beacons could never show by one that it has recovered. It
-    // cannot become a second turn holder either.
+    // A one-way node normally shows its recovery by a beacon. If it has sent none for a period, a
+    // `vers` suffices, because a node without beacons cannot become a second turn holder.
     if (e->now_ns - nodes_get(&e->nodes, id)->one_way_ns > beacon_period_ns(e)) {
         clear_one_way(e, id, fx);
     }

@@ -22,8 +22,8 @@
 #include "join.h"
 #include "params_sync.h"
 
-// A history has room for at least this many names, even if `splits` is lower. With fewer, a node
-// that has missed a beacon could not repair its ring from the next one (rule F3).
+// A history has room for at least this many names, even if `splits` is lower. A node that has
+// missed two beacons then still finds its head in the next one, and can repair its ring (rule F3).
 enum { BEACON_NAMES_MIN = 4 };
 
 // A node is alone if it has seen no other node for this many periods (rule D2).
@@ -61,7 +61,8 @@ void beacon_send_schedule(struct engine *e)
 
     // The beacon must not overtake this node's last one (rule W1).
     due_ns = later(due_ns, e->beacons.last.at_ns + e->params.gap_ns);
-    // Nor must it overtake a `vers` that has ended this node's turn, and would end the new one too.
+    // Nor must it overtake a `vers` in which this node has ended its turn. Receivers would apply
+    // that `vers` to the new turn.
     if (is_ready(e)) {
         due_ns = later(due_ns, e->vers.last_end_ns + e->params.gap_ns);
     }
@@ -159,7 +160,7 @@ static void take_turn(struct engine *e, struct effects *fx)
     }
 }
 
-// Whether a message or event of this step points to the buffer with the head's value.
+// Whether `fx` already has a message or event that points to the buffer with the head's value.
 static bool head_value_is_borrowed(const struct engine *e, const struct effects *fx)
 {
     const uint8_t *value = e->turn.head.value.cbor;
@@ -180,8 +181,8 @@ void beacon_send_due(struct engine *e, struct effects *fx)
     if (e->now_ns < e->beacons.due_ns) {
         return;
     }
-    // A new turn would overwrite the head's value. The beacon stays due for the next step, which
-    // follows at once.
+    // A new turn would overwrite the head's value before the caller has read `fx`. The beacon stays
+    // due, and is sent in the engine's next step, which follows at once.
     if (head_value_is_borrowed(e, fx)) {
         return;
     }

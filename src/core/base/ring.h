@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The ring: a node's list of the latest senders of beacons, newest first. Its first entry, the
 // head, has the current turn. A beacon carries the start of its sender's ring as the history.
+//
+// Rules such as F1, here and in election/, are in doc/protocol/beacons.md, with a table of terms.
 #ifndef CORE_BASE_RING_H
 #define CORE_BASE_RING_H
 

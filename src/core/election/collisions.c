@@ -43,13 +43,16 @@ static int64_t head_age_ns(const struct engine *e)
     return e->now_ns - e->turn.head.learned_ns;
 }
 
-// Whether no turn has begun for a whole period, so that the head says little about the group.
+// Whether no turn has begun for a period (cycle + 2.5 gap), by which time every scheduled node
+// should have sent. The head then says little about the group.
 static bool head_is_stale(const struct engine *e)
 {
     return head_age_ns(e) > beacon_period_ns(e);
 }
 
 // --- Python nodes (rule X1) ----------------------------------------------------------------------
+//
+// These run the Python package asyncactor, which has the same beacons but somewhat different rules.
 
 // Whether the beacon is the first one of a Python node. Such a node sends without listening first,
 // so its beacon counts as a collision at any time in the turn.
@@ -58,8 +61,8 @@ static bool is_python_start(const struct engine *e, const struct received_turn *
     return received->is_lone && is_python_node(e, received->sender);
 }
 
-// Whether the head's predecessor is a Python node that goes on, although it has had a gap to
-// receive the head's beacon. Such a node will not yield, so its beacon counts as the next turn.
+// Whether the sender is a Python node that had the previous turn, and sends again although it has
+// had a gap to receive the head's beacon. It will not yield, so its beacon counts as the next turn.
 static bool python_refuses_head(const struct engine *e, const struct received_turn *received)
 {
     if (!is_python_node(e, received->sender) || received->is_lone) {
@@ -115,7 +118,7 @@ static bool skips_lone_step(const struct engine *e, const struct received_turn *
     if (!received->by_beacon || !e->turn.head.by_beacon) {
         return true;
     }
-    // A sender that names the head has accepted its turn, and does not compete with it.
+    // A sender that names the head has accepted its turn, so the exception below is not needed.
     if (received->predecessor == head_id(e)) {
         return false;
     }
@@ -139,7 +142,8 @@ static bool head_ranks_higher(const struct engine *e, const struct received_turn
 static bool collides(const struct engine *e, const struct received_turn *received,
                      node_id first_sender, int64_t age_ns, int64_t regular_ns)
 {
-    // A beacon that arrives this late was sent after the first one had reached its sender.
+    // The window is just over two gaps, one for each beacon to travel. A beacon that arrives later
+    // was sent after the first one had reached its sender.
     if (age_ns >= collision_window_ns(e)) {
         return false;
     }
@@ -147,8 +151,9 @@ static bool collides(const struct engine *e, const struct received_turn *receive
     if (received->predecessor != first_sender) {
         return true;
     }
-    // That name may stem from an earlier turn, though. The sender has followed this one if it has
-    // sent `follows` (W2), or if the next turn is due, which a short cycle allows this soon.
+    // That name may stem from an earlier turn of the same node, though. It stands for this turn if
+    // the sender has announced an early beacon with `follows` (W2), or if the next turn is due.
+    // With a short cycle, that can be within the window.
     bool has_sent_follows = received->sender == e->turn.head.follower;
     return !has_sent_follows && age_ns < regular_ns;
 }
@@ -169,7 +174,8 @@ static bool collides_with_head(const struct engine *e, const struct received_tur
     if (!e->turn.head.by_beacon) {
         return false;
     }
-    // Nor does a beacon that was read late (J4), but a lone sender has certainly missed it.
+    // Nor does a beacon that was read late, after a stall of this process (J4). A lone beacon can
+    // still collide, because its sender has certainly missed the head's.
     if (!e->turn.head.was_read_promptly && !received->is_lone) {
         return false;
     }
@@ -222,14 +228,16 @@ static bool is_regular_next_turn(const struct engine *e, const struct sent_beaco
 // Whether this node, whose pending turn goes on, must end a hold that it has beside that turn.
 static bool must_end_hold(const struct engine *e, const struct received_turn *received)
 {
-    // A third node's beacon ends an inherited hold, and also the right to inherit one (H2).
+    // A successor that the previous head has named may "inherit" a hold while it is pending. Any
+    // competing beacon ends that hold, and also the right to inherit one (H2).
     if (e->own_turn.may_inherit) {
         return true;
     }
     if (!holds_turn(e)) {
         return false;
     }
-    // A renewing node holds through its previous beacon, which needs an exception of its own (D2).
+    // A renewing node's hold stems from its previous beacon, so (a) or (b) must apply to that
+    // beacon too (D2).
     const struct sent_beacon *held = &e->beacons.previous;
     return !is_regular_next_turn(e, held, received) && !own_beacon_wins(e, held, received);
 }
@@ -259,7 +267,8 @@ static bool is_start_of_ring(const struct engine *e, const struct ring *history)
 // Whether a beacon from the head is a copy of the one that began its turn (rule F4).
 static bool is_duplicate(const struct engine *e, const struct received_turn *received)
 {
-    // A copy arrives within a gap. A head that is alone sends equal beacons in every turn.
+    // Equal contents are not enough, because a head that is alone sends equal beacons in every
+    // turn. A copy must also arrive within a gap.
     if (head_age_ns(e) >= e->params.gap_ns) {
         return false;
     }
@@ -388,7 +397,8 @@ static bool reveals_lost_collision(const struct engine *e, const struct received
     if (received->predecessor != ring_at(&e->turn.ring, 1)) {
         return false;
     }
-    // A repeated turn follows this node's own, although a ring of one name cannot show that.
+    // Two rings of one name pass that test too. But if this node is repeating its turn, its true
+    // predecessor is this node itself.
     if (received->is_lone && e->turn.head.is_repeat) {
         return false;
     }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Collisions: the verdict on a received beacon or `hist` (rules P1, Y1, F1 to F6). These functions
-// change no state; beacon_recv.c applies the verdict.
+// Collisions: the verdict on a received beacon or `hist` (rules P1, Y1, F1 to F6). A `hist` is a
+// message in which any node repeats its ring and the head's value. These functions change no state;
+// beacon_recv.c applies the verdict.
+//
+// A turn has two parts: the sender of a beacon is "pending" for one gap, and may then act during
+// its "hold". A node that "renews" sends its next beacon while it still holds, and so is in both.
 #ifndef CORE_ELECTION_COLLISIONS_H
 #define CORE_ELECTION_COLLISIONS_H
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Decides when this node takes over from a head whose turn has ended early, because that head is
-// gone, is no longer ready, or has named a successor (rule H2).
+// Decides when this node takes over from a head whose turn has ended early (rule H2). That head is
+// gone or one-way, has named a successor, or is no longer ready: it is disabled, or has no value.
 //
-// With a gap of 1.5 s and the ring [a c b], the broker reports at 4 s that a is gone. Then b sends
-// its beacon at once. If b is dead too, c sends at 5.5 s.
+// The gap is 1.5 s and the ring is [a c b], so b has position 0 in the schedule and c position 1.
+// The beacon of a arrives at 0 s, and the broker reports at 4 s that a is gone. Then b sends its
+// beacon at once. If b is dead too, c sends at 5.5 s.
 #include "handover.h"
 
 #include "core/base/predicates.h"
@@ -31,7 +32,8 @@ void handover_start(struct engine *e, bool is_announced)
     case TAKEOVER_AT_ONCE:
         break;
     case TAKEOVER_AFTER_LEASE:
-        // A head that is only reported as gone may hold until its keepalive ends (J3).
+        // A head that is only reported as gone may just be cut off. It then holds for at most one
+        // keepalive (`lease_ns`) after its last acknowledged packet (J3).
         if (!is_announced) {
             start_ns += e->config.lease_ns;
         }
@@ -85,7 +87,7 @@ bool handover_may_inherit(const struct engine *e)
     if (!e->turn.head.by_beacon || !e->turn.head.was_read_promptly) {
         return false;
     }
-    // The pending gap lets a competitor's beacon arrive, so it is needless only without one.
+    // The pending gap is for competing beacons, so it may be skipped only if there has been none.
     return minimum_waits_only_head_sent(e);
 }
 
@@ -107,6 +109,7 @@ static bool may_mislead_head(const struct engine *e)
     if (!e->turn.head.was_read_promptly) {
         return true;
     }
+    // The head's beacon took up to a gap to get here, and this node's may take another.
     int64_t regular_ns = e->turn.head.learned_ns + on_schedule_ns(e);
     int64_t margin_ns = ROUND_TRIP_GAPS * e->params.gap_ns + params_slack_ns(&e->params);
     return first_due_ns(e) >= regular_ns - margin_ns;

@@ -20,7 +20,8 @@ void handover_stop(struct engine *e);
 // Resets the hand-over. Call when the ring has its new head.
 void handover_new_turn(struct engine *e);
 
-// Handles a `vers` that names a successor. Returns whether the successor is this node.
+// Handles a `vers`, the message with a node's identity and state, if it names a successor. Returns
+// whether the successor is this node.
 bool handover_received(struct engine *e, const struct message *message);
 
 // Whether this node, if the head names it as successor, may inherit the rest of the head's turn. It

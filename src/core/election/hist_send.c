@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Decides when this node sends a `hist`: to a newcomer (rule J1), to the loser of a collision (F2),
-// or to the other side of a partition that has healed (F3).
+// or to the other side of a partition that has healed or to a node that has returned (F3).
 //
 // Every node on the ring could send the same `hist`, and one is enough. Each therefore waits for a
 // stagger delay that grows with its position, and cancels its own when another one arrives.
@@ -10,7 +10,7 @@
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
 
-// Two `hist` messages about one head are at least this many gaps apart, except those for newcomers.
+// Except for newcomers, the group sends at most one `hist` about a head in this many gaps.
 enum { HIST_INTERVAL_GAPS = 2 };
 
 void hist_send_init(struct engine *e)
@@ -119,7 +119,7 @@ void hist_send_note_received(struct engine *e, const struct message *message)
     }
     nodes_get(&e->nodes, head)->hist_ns = e->now_ns;
 
-    // The head responds to a newcomer in any case, since that may have missed the other `hist`.
+    // The head responds in any case, because the newcomer may have missed the other `hist`.
     if (!e->hist.is_after_merge && head_is_me(e)) {
         return;
     }

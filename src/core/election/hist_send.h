@@ -8,7 +8,8 @@
 
 void hist_send_init(struct engine *e);
 
-// Schedules the response to a newcomer's `init` (rule J1). `position` is this node's on the ring.
+// Schedules the response to `init`, with which a newcomer joins (rule J1). `position` is this
+// node's on the ring.
 void hist_send_schedule_for_newcomer(struct engine *e, int position);
 
 // Schedules a `hist` for the other side of a partition that has healed (rule F3). `ring` and
@@ -16,7 +17,8 @@ void hist_send_schedule_for_newcomer(struct engine *e, int position);
 void hist_send_schedule_after_merge(struct engine *e, const struct ring *ring,
                                     const struct stored_value *value);
 
-// Sends the ring at once, unless a `hist` about its head is recent or this node pauses (rule J4).
+// Sends the ring at once, unless a `hist` about its head is recent, or this node is in the short
+// pause that follows a stall of its process (rule J4).
 void hist_send_now(struct engine *e, struct effects *fx);
 
 // Sends the scheduled `hist` if it is due.

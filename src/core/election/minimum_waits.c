@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Decides how long this node must keep from sending a beacon, because another node may be pending
-// or holding (rule W1). That node yields to any beacon that comes too late for a collision (Y1), so
-// waiting out its collision window leaves only one turn holder.
+// or holding (rule W1). That node keeps its turn against a colliding beacon that ranks lower, but
+// yields to one that comes after the collision window (Y1). This node therefore waits until that
+// window has passed, so that only one of the two holds the turn.
 //
 // beacon_send.c adds the waits after this node's own messages.
 #include "minimum_waits.h"
@@ -9,7 +10,8 @@
 #include "core/base/effects.h"
 #include "core/base/predicates.h"
 
-// A node whose beacon arrived more than this many gaps before the head's no longer holds the turn.
+// A beacon that arrived more than this many gaps before the head's was past its pending gap when
+// the head sent. Its sender's hold has therefore ended by the time that the head holds (rule H2).
 enum { CONTEST_GAPS = 2 };
 
 // A newcomer may just have missed a beacon, so it waits longer than a collision window.
@@ -18,7 +20,8 @@ static int64_t newcomer_wait_ns(const struct engine *e)
     return e->params.gap_ns * 5 / 2;
 }
 
-// The wait for a Python node that may hold the turn in a second ring (rule X1).
+// The wait for a Python node that may hold the turn (rule X1). That hold lasts until cycle + gap/2,
+// and so is over before this node's pending gap ends.
 static int64_t python_rival_wait_ns(const struct engine *e)
 {
     return e->params.cycle_ns - e->params.gap_ns / 4;
@@ -71,7 +74,8 @@ bool minimum_waits_only_head_sent(const struct engine *e)
 }
 
 // Whether the last beacon came from a Python node, and lost a collision with a Python head. Python
-// nodes that start together can form two rings, so the loser may have won in the other (rule X1).
+// nodes that start together can disagree about the ring, so the loser may hold the turn
+// nevertheless (rule X1).
 static bool has_python_rival(const struct engine *e, node_id head)
 {
     node_id rival = e->minimum_waits.last.who;
@@ -93,8 +97,8 @@ int64_t minimum_waits_end_ns(const struct engine *e)
 {
     node_id head = ring_at(&e->turn.ring, 0);
 
-    // The head's beacon causes no wait if this node's beacon has room to name it as predecessor.
-    // The head then sees that it is being followed.
+    // The head's beacon causes no wait if this node's beacon names the head as predecessor, which
+    // shows the head that its turn is over. Only a very small packet has no room for that name.
     bool names_head = head != NODE_ABSENT && beacon_fits_packet(e, head);
     int64_t end_ns = other_beacon_ns(e, names_head ? head : NODE_UNKNOWN) + collision_wait_ns(e);
 

@@ -5,8 +5,9 @@
 //
 //    0.0 s   n sends a beacon.
 //    2.0 s   This node sends `vers`.
-//    8.3 s   n renews, although it should know by now that it is not alone.
-//   16.7 s   n renews again, with a lone beacon. It is one-way, and its beacons are ignored.
+//    8.3 s   n renews. That proves nothing yet, because n decided on it at 0.0 s.
+//   16.7 s   n renews again, with a lone beacon, so it still believed at 8.3 s that it was alone.
+//            It is one-way, and its beacons are ignored.
 #include "one_way.h"
 
 #include "core/base/predicates.h"
@@ -43,7 +44,7 @@ static bool should_know_this_node(const struct engine *e, const struct node *sen
     if (lead_ns < ROUND_TRIP_GAPS * e->params.gap_ns) {
         return false;
     }
-    // The sender is right to count itself alone after a long silence (D2).
+    // If that `vers` was old by then, the sender may rightly have counted itself alone again (D2).
     if (lead_ns >= beacon_period_ns(e)) {
         return false;
     }
@@ -66,7 +67,7 @@ bool one_way_is_proven(const struct engine *e, const struct node *sender)
     if (!is_ready(e)) {
         return false;
     }
-    // The proof takes two early beacons in a row.
+    // One early beacon may have another cause, such as a hand-over. The proof takes two in a row.
     if (!sender->is_early) {
         return false;
     }

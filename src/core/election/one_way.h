@@ -6,7 +6,8 @@
 
 #include "core/base/engine_state.h"
 
-// Whether the beacon follows the sender's previous one as soon as only a renewal does (rule D2).
+// Whether the beacon comes so soon after the sender's previous one that it looks like the renewal
+// of a node that is alone (rule D2).
 bool one_way_beacon_is_early(const struct engine *e, const struct node *sender);
 
 // Whether the beacon, which must be early and lone, proves that its sender is one-way.

@@ -5,13 +5,16 @@
 //
 //   0 s       The node sends its beacon.                    PENDING
 //   1.5 s     No beacon has beaten it: the event `tag`.     HOLDING
-//   9.915 s   The cycle ends in one slack: `untag`.         IDLE
+//   9.915 s   One slack before the cycle ends: `untag`.     IDLE
+//
+// The slack, here 85 ms, is a margin for late timers and clock drift.
 //
 // A node that is alone sends its next beacon while it still holds (D2). It is then RENEWING, which
 // means both holding and pending. So is a successor that has inherited a hold (H2).
 //
-// Silence proves nothing if the beacon has reached nobody. On a transport with acknowledgements, a
-// hold therefore needs a recent one (J3).
+// The absence of a competing beacon proves nothing if this node is cut off. Where the transport
+// acknowledges packets, a hold therefore needs an acknowledged packet that is younger than a set
+// time, the keepalive (J3).
 #include "own_turn.h"
 
 #include "core/base/effects.h"
@@ -74,7 +77,7 @@ static bool beacon_is_acked(const struct engine *e)
     return e->own_turn.acked_ns >= e->turn.head.learned_ns && !ack_is_stale(e);
 }
 
-// Whether the last acknowledgement lasts to the end of all that depends on it.
+// Whether this node's roles end before the keepalive does, and so need no further acknowledgement.
 static bool keepalive_suffices(const struct engine *e)
 {
     // A pending turn and the steady leader's lease both outlast the current hold.
@@ -90,7 +93,7 @@ static int64_t next_ack_request_ns(const struct engine *e)
     if (!link_has_acks(e) || keepalive_suffices(e)) {
         return NEVER;
     }
-    // A late request saves power on small devices, but the response needs a gap.
+    // Requesting as late as possible saves power on small devices, but the response may take a gap.
     int64_t lead_ns = later(keepalive_ns(e) / 4, e->params.gap_ns);
     lead_ns = earlier(lead_ns, keepalive_ns(e) / 2);
     return acked_until_ns(e) - lead_ns;
@@ -178,8 +181,8 @@ static int64_t turn_end_ns(const struct engine *e)
     return e->turn.head.learned_ns + e->params.cycle_ns - params_slack_ns(&e->params);
 }
 
-// A timer tests this long before the regular next beacon that the process is awake, and may itself
-// be late by less than this (rule Y1).
+// This long before the regular next beacon, a timer tests whether the process is awake. The test
+// passes if that timer is late by less than the same margin (rule Y1).
 static int64_t awake_margin_ns(const struct engine *e)
 {
     return e->params.gap_ns / 2;

@@ -16,8 +16,8 @@ void own_turn_link_up(struct engine *e);
 // Records that a packet has been sent, so that a late acknowledgement is noticed (rule J6).
 void own_turn_await_ack(struct engine *e);
 
-// Records the acknowledgement of the packet that was sent at `sent_ns` (rule J3). Returns true if a
-// slow link has thereby recovered (rule J6).
+// Records the acknowledgement of the packet that was sent at `sent_ns` (rule J3). A link is slow
+// while acknowledgements take longer than a gap (rule J6). Returns true if this one ends that.
 bool own_turn_acked(struct engine *e, int64_t sent_ns);
 
 // Returns when to test whether a slow link has recovered, or NEVER if it is not slow (rule J6).
@@ -48,8 +48,8 @@ void own_turn_inherit(struct engine *e, struct effects *fx);
 // Decides about a pending turn whose gap has passed. Returns true if a hold begins or is renewed.
 bool own_turn_resolve(struct engine *e, struct effects *fx);
 
-// Records whether this process is awake shortly before the next beacon is due (rule Y1). Call for
-// each timer input.
+// Records whether this process is running, and not stalled, shortly before the next beacon is due.
+// Only then may its hold outlast that beacon (rule Y1). Call for each timer input.
 void own_turn_note_awake(struct engine *e);
 
 // --- The end of the turn -------------------------------------------------------------------------

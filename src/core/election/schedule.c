@@ -2,9 +2,9 @@
 // Decides the order in which the nodes may send the next beacon (rules D1, E1). Nobody assigns that
 // order: each node computes it from the beacons that all have received.
 //
-// The schedule is the ring from its end, without the head. A ready node that is not on the ring is
-// an outsider. In some slots one outsider is "expected" to enter the ring, and goes first. With
-// `nodes` = 3 and the outsiders x and y, just after a has entered:
+// The schedule is the ring from its end, without the head. In some slots one outsider is
+// "expected" to enter the ring, and goes first. With a ring size (`nodes`) of 3 and the outsiders
+// x and y, just after a has entered:
 //
 //   ring      schedule   sender
 //   [a c b]   b c        b         the ring is full, so it stays closed for three turns
@@ -23,7 +23,8 @@
 // when it has sent no beacon for this many rounds of a full ring.
 enum { PYTHON_WAIT_ROUNDS = 4 };
 
-// If the ring may be dead, this many outsiders get a position behind it (rules D1, H2).
+// If the nodes on the ring may all be dead, this many outsiders follow them in the schedule, as a
+// reserve (rules D1, H2).
 enum { RESERVE_OUTSIDERS = 4 };
 
 void schedule_init(struct engine *e)
@@ -59,8 +60,8 @@ static bool ring_has_eligible(const struct engine *e)
     return count_eligible(e, 0) > 0;
 }
 
-// Whether the ring can go on without outsiders: its head and one more node are eligible. A node
-// that is not ready becomes the head only when all others have failed to send.
+// Whether the ring can go on without outsiders: its head and one more node are eligible. A head
+// that is not ready suggests a dead ring, because it sends only when all others have failed to.
 static bool ring_is_alive(const struct engine *e)
 {
     return schedule_is_eligible(e, head_id(e)) && count_eligible(e, 1) > 0;
@@ -154,8 +155,9 @@ static bool enters_at_random(const struct engine *e)
     return ring_is_full(e) && has_python_node(e) && is_only_outsider(e);
 }
 
-// Draws whether this node enters now. The probability is 1 / (`n_hosts` - `nodes`). With
-// `force_in`, it rises with every slot since this node's last beacon.
+// Draws whether this node enters now. The probability is 1 / (`n_hosts` - `nodes`), where `n_hosts`
+// is the configured size of the group. With the setting `force_in`, it rises with every slot since
+// this node's last beacon.
 static bool wins_random_entry(const struct engine *e)
 {
     int32_t outsiders = e->params.n_hosts - params_ring_size(&e->params);
@@ -259,7 +261,7 @@ static bool expected_has_missed(const struct engine *e)
     if (!e->schedule.is_certain) {
         return false;
     }
-    // A turn that has begun on time has left the outsider no chance.
+    // Another node's turn that begins on time may just have come before the outsider's beacon.
     return e->now_ns >= e->schedule.expected_by_ns;
 }
 
@@ -290,8 +292,8 @@ node_id schedule_count_miss(struct engine *e)
     }
 
     skip_outsider(e, e->schedule.expected);
-    // A Python node is expected again after another wait (rule X1). It could not enter otherwise,
-    // because actord nodes send sooner.
+    // A Python node is expected again after another wait (rule X1). Unless it is expected, an
+    // actord node always sends before it, so it could never enter.
     if (!silent->is_actord) {
         silent->sent_slot = e->turn.slot;
         silent->missed = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The schedule: the order in which the nodes may send the next beacon (rule D1), and the outsider
-// that is expected to enter the ring with it (rules E1, X1).
+// The schedule: the order in which the nodes may send the next beacon (rule D1). It also decides
+// which outsider, a ready node that is not on the ring, is expected to enter the ring with that
+// beacon (rules E1, X1). An expected outsider that does not send has "missed" its turn.
 #ifndef CORE_ELECTION_SCHEDULE_H
 #define CORE_ELECTION_SCHEDULE_H
 
@@ -34,7 +35,8 @@ void schedule_assume_entry(struct engine *e, node_id id);
 void schedule_save_entry(struct engine *e);
 void schedule_restore_entry(struct engine *e);
 
-// Records that this node has missed beacons, so that its expectation may be out of date.
+// Records that some beacons have not arrived here, so that this node may have expected the wrong
+// outsider. No miss is counted for the slot that ends.
 void schedule_missed_turns(struct engine *e);
 
 // Counts a miss of the expected outsider, if another node's turn has begun late instead (rule E1).

@@ -11,26 +11,27 @@
 //   14.05 s          the head, for another turn
 #include "slot_times.h"
 
-// All offsets are in thousandths of a gap, and count from the end of the head's cycle.
+// All of these are in thousandths of a gap. Offsets count from one cycle after the head's beacon.
 enum {
     // The nodes without a position follow the last one, spread so that few of them collide.
     UNSCHEDULED = 2400,
     UNSCHEDULED_SPREAD = 200,
     // The head comes last, so that the turn moves on whenever it can.
     REPEAT_TURN = 2700,
-    // Position 0 has missed its turn. Position 1 cannot have sent earlier than this, even if it
-    // received the head's beacon a gap before this node did.
+    // If another node's turn begins later than this, position 0 has missed its own. Position 1
+    // cannot have sent earlier, even if it received the head's beacon a gap before this node did.
+    // The second offset applies after a Python head.
     MISSED_TURN = 250,
     MISSED_TURN_PYTHON = 1000,
-    // Added for a node without a value, which then sends at least two gaps after UNSCHEDULED and
-    // its spread.
+    // Added to the delay of a node without a value. Even from offset 0, it then sends two gaps
+    // after UNSCHEDULED + UNSCHEDULED_SPREAD.
     NOT_READY = 4600,
 };
 
-// The offset of each position in the schedule; position 0 normally sends a gap sooner than this.
-// Two nodes' timers can differ by one gap, and a beacon takes another, so position 1 waits at least
-// two gaps longer than position 0. The further positions are rarely needed. They lie closer
-// together, at the risk of a collision.
+// The offset of each position in the schedule. Position 0 normally sends at -1000, and uses its
+// entry only if it may not overlap the head's turn. Two nodes' timers can differ by one gap, and a
+// beacon takes another, so position 1 waits more than two gaps after that normal time. The further
+// positions are rarely needed. They lie closer together, at the risk of a collision.
 static const int offsets[] = {0, 1500, 2000, 2250, 2350};
 
 // Replaces `offsets` beside Python nodes (rule X1). Position 0 may then send at offset 0, and the

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-// The most `recover` events in one gap. Every beacon from an unknown node looks like a partition
+// The most `recover` events in one gap. Every lone beacon of an unknown node looks like a partition
 // that has healed.
 enum { RECOVERS_MAX = 8 };
 
