@@ -24,7 +24,8 @@ def install_from_source(guest: Guest) -> None:
     type_in_clone(guest, manual.block("readme-make"))
     guest.run("mkdir -p $XDG_RUNTIME_DIR; systemd-run --unit=local --setenv=XDG_RUNTIME_DIR actord")
     check(guest.run("actorctl run -- echo leading").endswith("leading"), "the command has not run")
-    guest.run("systemctl stop local")
+    # While root has a socket directory of its own, actorctl does not look for the system's agent.
+    guest.run("systemctl stop local; rm -r $XDG_RUNTIME_DIR/actord")
     run_beacon_example(guest)
 
 
