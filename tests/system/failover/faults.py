@@ -85,8 +85,8 @@ def freeze_agent(fleet: Fleet, leader: Member) -> Outcome:
 def first_crossing(fleet: Fleet, leader: Member, healed: float) -> float:
     """When a heartbeat first passed between the former leader and the others.
 
-    The leader that must give way cannot know earlier (rule L4). A heartbeat that follows the first other message by more
-    than its interval counts as if it had come in time.
+    The leader that must give way cannot know earlier (rule L4). A heartbeat that follows the first other message by
+    more than its interval counts as if it had come in time.
     """
     crossed = [
         (event["mono"], event["message"].get("t"))
