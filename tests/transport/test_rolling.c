@@ -191,7 +191,7 @@ static void remove_dir(void)
 {
     char command[64];
     snprintf(command, sizeof command, "rm -r %s", dir);
-    ck_assert_int_eq(system(command), 0); // the test builds this command
+    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): the test builds this command
 }
 
 FIXTURE(.set_up = make_dir, .tear_down = remove_dir, .is_unchecked = true,

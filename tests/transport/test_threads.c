@@ -44,7 +44,7 @@ static void tear_down(void)
 {
     char command[100];
     snprintf(command, sizeof command, "rm -r %s", directory);
-    ck_assert_int_eq(system(command), 0); // the test builds this command
+    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): the test builds this command
 }
 
 // A node in the group "g", with a cycle of only 200 ms.
