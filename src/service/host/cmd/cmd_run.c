@@ -29,12 +29,9 @@ static int run_for_shards(const struct agent *agent, const struct args *args,
 }
 
 // `actord -- COMMAND` passes "FD" or "FD,restart" in ACTORD_JOB, where FD is its socket's inode
-// (daemon/job/job.c). Returns that descriptor, or -1 if the variable is unset or the user's own.
+// (daemon/job/job.c). Returns that descriptor, or -1 if the variable is the user's own.
 static int find_job_socket(const char *value)
 {
-    if (value == NULL) {
-        return -1;
-    }
     char *end = NULL;
     long fd = strtol(value, &end, 10);
     if (end == value || fd < 0 || fd > INT_MAX) {
@@ -85,7 +82,7 @@ int cmd_run(const struct agent *agent, const struct args *args)
         return STATUS_USAGE;
     }
     const char *job = getenv("ACTORD_JOB");
-    int inode = find_job_socket(job);
+    int inode = job != NULL ? find_job_socket(job) : -1;
     if (inode >= 0) {
         return run_for_job(*agent, settings, inode, strchr(job, ',') != NULL);
     }
