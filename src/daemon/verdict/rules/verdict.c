@@ -265,6 +265,17 @@ static bool is_wait_paused(const struct verdict *verdict, const struct causes *c
     return causes->sentences[CAUSE_DISCONNECTED][0] != '\0';
 }
 
+// Call when the cause does not hold. Whether to forget it, and to end it if it counts.
+static bool is_over(const struct verdict *verdict, const struct causes *causes, enum cause cause,
+                    bool may_end, int64_t now_ns)
+{
+    const struct cause_state *state = &verdict->states[cause];
+    if (state->counts) {
+        return may_end && now_ns - state->seen_ns >= END_NS;
+    }
+    return !is_wait_paused(verdict, causes, cause);
+}
+
 // Call when the cause holds. Takes the time of a pause out of its wait.
 static void resume_wait(struct cause_state *state, int64_t updated_ns, int64_t now_ns)
 {
@@ -298,8 +309,7 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
             changes.begins[i] =
                 !state->counts && !has_stalled && now_ns - state->since_ns >= delay_ns;
             state->counts |= changes.begins[i];
-        } else if (state->counts ? may_end && now_ns - state->seen_ns >= END_NS
-                                 : !is_wait_paused(verdict, causes, (enum cause)i)) {
+        } else if (is_over(verdict, causes, (enum cause)i, may_end, now_ns)) {
             changes.ends[i] = state->counts;
             *state = (struct cause_state){0};
         }
