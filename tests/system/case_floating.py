@@ -2,6 +2,7 @@
 """`actorctl vip` on hosts in network namespaces, as their kernels and a client see it."""
 
 import contextlib
+import math
 import os
 import re
 import signal
@@ -209,6 +210,23 @@ def vip_outlasts_stall_within_lease(world: World) -> None:
         world.stack.callback(thaw, pid)
     wait_until(now() + 2.5)
     check(" 10.77.0.99/" in host.run("ip", "-o", "address"), "the address has expired within the lease")
+
+
+@case(seconds=30, timing=Timing(1.0, 0.1))
+def vip_is_renewed_in_time_with_a_short_lease(world: World) -> None:
+    """As with the profile `lan`, the lease is shorter than the time between two looks at the address. Linux removes an
+    expired address only now and then, so this compares each renewal with the lifetime before it."""
+    site = Site(world, V4)
+    command = [*site.hosts[site.first].prefix, "ip", "-4", "-oneline", "monitor", "address"]
+    monitor = world.stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
+    world.stack.callback(monitor.kill)
+    end, expires = now() + 20, math.inf
+    while now() < end:
+        line = monitor.stdout.readline()
+        if line.startswith("Deleted"):  # by the kernel's clock, which can be ahead of the virtual one
+            continue
+        check(now() < expires, f"the address was renewed {now() - expires:.3f} s after the end of its lifetime")
+        expires = now() + int(re.search(r"valid_lft (\d+)sec", line)[1])
 
 
 @case(seconds=16, timing=STEADY, real_clock=ADDRESS_LIFETIME)

@@ -392,6 +392,15 @@ static int renew(struct floating_ip *ip, const struct netdev *device, bool needs
     return error;
 }
 
+// The lifetime must cover the lease. A short lease may be renewed several times before the next
+// look at the address, so while the lease lasts, the lifetime must also cover a late next look.
+static bool is_renewal_due(const struct floating_ip *ip, int64_t until_ns)
+{
+    int64_t now_ns = clock_boottime_ns();
+    bool may_expire_unseen = ip->expires_ns - now_ns <= 2 * (int64_t)RENEW_NS;
+    return ip->expires_ns <= until_ns || (now_ns < until_ns && may_expire_unseen);
+}
+
 static int hold_address(const struct address_set *set, const struct host_addresses *host,
                         struct floating_ip *ip, const struct netdev *device, int64_t until_ns)
 {
@@ -417,7 +426,7 @@ static int hold_address(const struct address_set *set, const struct host_address
         keep_routes(set, ip, 1);
         netdev_remove_address(device, &old); // adding it again puts it last
     }
-    bool is_current = survey.is_present && !survey.is_ahead && ip->expires_ns > until_ns &&
+    bool is_current = survey.is_present && !survey.is_ahead && !is_renewal_due(ip, until_ns) &&
                       ip->has_route == needs_route;
     return is_current ? 0 : renew(ip, device, needs_route, until_ns);
 }
