@@ -44,9 +44,8 @@ class Server(Proxy):
                 node.recv(1)
 
 
-@case(seconds=170, timing=STEADY)
-def refusals_lead_to_the_next_address(world: World) -> None:
-    """The sixth refusal in a row by a server moves a node to the name's other address. A ban does not."""
+def start_cluster(world: World):
+    """Starts a node whose broker has a name with two addresses. Returns the node, its server, and the other one."""
     if os.geteuid() != 0:
         raise Skip("replacing /etc/hosts needs root")
     world.start_broker()
@@ -56,9 +55,15 @@ def refusals_lead_to_the_next_address(world: World) -> None:
     (world.dir / "hosts").write_text("127.0.0.1 broker.test\n127.0.0.2 broker.test\n")
     script = 'mount --bind "$0" /etc/hosts && RESOLV_MULTI=on exec "$@"'
     prefix = ("unshare", "--mount", "sh", "-c", script, str(world.dir / "hosts"))
-    world.node("a", url=f"mqtt://broker.test:{port}", prefix=prefix)
+    node = world.node("a", url=f"mqtt://broker.test:{port}", prefix=prefix)
     world.await_event("link-up", 5)
+    return node, here, there
 
+
+@case(seconds=170, timing=STEADY)
+def refusals_lead_to_the_next_address(world: World) -> None:
+    """The sixth refusal in a row by a server moves a node to the name's other address. A ban does not."""
+    _, here, there = start_cluster(world)
     for reason in UNAVAILABLE, BUSY, ANOTHER_SERVER, MOVED:
         wait_until(now() + 11)  # short connections have a backoff of their own
         world.await_event("link-up", 35, after=here.refuse(reason))
@@ -68,6 +73,20 @@ def refusals_lead_to_the_next_address(world: World) -> None:
 
     here.refuse(BANNED)
     world.wait("a seventh attempt at the same address", 45, lambda: len(here.refusals) > 6)
+
+
+@case(seconds=170, timing=STEADY)
+def refusals_lead_back_to_the_first_address(world: World) -> None:
+    """A node that has left a refusing server returns to it, with its will, whatever the other one's refusal is."""
+    node, here, there = start_cluster(world)
+    for reason in QUOTA, BAD_LOGIN:
+        wait_until(now() + 11)  # short connections have a backoff of their own
+        there.refuse(reason)
+        here.refuse(UNAVAILABLE)
+        world.wait("an attempt at the other address", 15, lambda: there.refusals)
+        here.reason = None
+        world.await_event("link-up", 40, after=now())
+    check(not node.said("accepts no will"), "the node has returned without its will")
 
 
 @case(seconds=150, timing=STEADY)

@@ -98,17 +98,20 @@ void mqtt_connect_record_result(struct mqtt_addresses *addresses, bool has_answe
     addresses->works = has_answered;
     addresses->chosen += !has_answered;
     addresses->refusals = 0;
+    addresses->is_displaced &= !has_answered;
 }
 
 void mqtt_connect_record_refusal(struct mqtt_addresses *addresses, bool is_about_server)
 {
-    if (!is_about_server) {
+    // A displaced client must not stay at a server that refuses it for another reason.
+    if (!is_about_server && !addresses->is_displaced) {
         addresses->refusals = 0;
         return;
     }
     // A broker that is starting refuses a few connects too, and its other address may be dead.
     if (++addresses->refusals >= MQTT_REFUSALS_MAX) {
         mqtt_connect_record_result(addresses, false);
+        addresses->is_displaced = true;
     }
 }
 

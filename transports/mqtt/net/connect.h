@@ -22,8 +22,9 @@ struct mqtt_addresses {
     struct mqtt_address list[MQTT_ADDRESSES_MAX]; // IPv4 addresses first, as Paho prefers them
     size_t count;
     size_t chosen;
-    bool works;   // the last connect to the chosen address succeeded
-    int refusals; // consecutive refusals that another server might not give
+    bool works;        // the last connect to the chosen address succeeded
+    int refusals;      // consecutive refusals that another server might not give
+    bool is_displaced; // refusals have moved the client on, and it has not connected since
 };
 
 // Replaces the list by the result of a lookup, which it frees.
@@ -41,7 +42,8 @@ bool mqtt_connect_is_choice_implied(const struct mqtt_addresses *addresses);
 // Records the outcome of a connect. If the broker did not respond, moves on to the next address.
 void mqtt_connect_record_result(struct mqtt_addresses *addresses, bool has_answered);
 // Records a refused connect. After MQTT_REFUSALS_MAX in a row that concern only the server, and not
-// this client, moves on to the next address.
+// this client, moves on to the next address. From then on until a connect succeeds, all refusals
+// count.
 void mqtt_connect_record_refusal(struct mqtt_addresses *addresses, bool is_about_server);
 
 // Returns whether no_proxy, or else NO_PROXY, lists the broker: as "*", as a host or a domain with
