@@ -12,7 +12,13 @@
 
 #include <string.h>
 
-enum { REFUSED_VERSION = 0x84, REFUSED_RETAINED = 0x9a, TOO_LARGE = 0x95, UNANSWERED = 0 };
+enum {
+    UNANSWERED = 0,
+    REFUSED_VERSION = 0x84,
+    UNAVAILABLE = 0x88,
+    TOO_LARGE = 0x95,
+    REFUSED_RETAINED = 0x9a
+};
 
 static const int64_t minute_ns = INT64_C(60000000000), prompt_ns = 1000000000;
 static struct mqtt_negotiation negotiation;
@@ -55,6 +61,14 @@ TEST(broker_that_accepted_mqtt_5_gets_three_attempts_before_the_fallback)
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_5);
     ck_assert_ptr_nonnull(mqtt_negotiation_refused(&negotiation, UNANSWERED));
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1);
+}
+
+// Refusals lead to the next address of the broker's name, where a proxy may just close.
+TEST(refusal_in_mqtt_5_shows_that_the_broker_speaks_that_version)
+{
+    ck_assert_ptr_null(mqtt_negotiation_refused(&negotiation, UNAVAILABLE));
+    ck_assert_ptr_null(mqtt_negotiation_refused(&negotiation, UNANSWERED));
+    ck_assert_int_eq(negotiation.connect_params.version, MQTT_5);
 }
 
 TEST(learned_limits_are_forgotten_after_ten_minutes)

@@ -217,6 +217,10 @@ const char *mqtt_negotiation_refused(struct mqtt_negotiation *negotiation, int r
         return next;
     }
     negotiation->unanswered = 0;
+    // Only MQTT 5 has these codes. They lead to the name's next address, whose silence must not
+    // cause a fallback.
+    negotiation->has_v5_worked |=
+        mqtt_is_server_refusal(reason) && reason >= MQTTREASONCODE_UNSPECIFIED_ERROR;
     return mqtt_is_version_refusal(reason) ? change_version(negotiation)
            : mqtt_is_login_refusal(reason) ? retry_login_without_will(negotiation)
            : is_about_packet(reason)       ? change_will(negotiation, reason)
