@@ -269,6 +269,7 @@ static const struct {
     {"alert=curl ntfy.sh/SECRET?tpl=1&m=2", NULL},
     {"alert=hooks.d/page-?.sh&&hooks.d/second", NULL},
     {"alert=hooks.d/later&wait", NULL},
+    {"alert=./page-?.sh&&A=1", NULL},
     {"alert=hooks.d/page;A=$?&&B=1", NULL},
 };
 

@@ -227,6 +227,9 @@ bool hook_action_is_bare_url(const struct hook_action *task)
         return false;
     }
     word += strspn(word, " \t");
+    if (word[0] == '/' || word[0] == '.') { // a path
+        return false;
+    }
     // In a real command, the shell's syntax comes before any question mark.
     const char *query = word + strcspn(word, "?<>|;&$=()'\"`");
     if (*query != '?' || strpbrk(word, " \t\n") != NULL) {
