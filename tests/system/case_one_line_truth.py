@@ -100,6 +100,26 @@ def line_blames_no_runner_for_an_outage(world: World) -> None:
     check_no_blame([line])
 
 
+@case(seconds=250, timing=DEFAULTS, slack=0.02)
+def line_records_a_stop_for_an_outage(world: World) -> None:
+    """Under --hold, the history has one entry for each stop, whether or not the role ends, with the command's outage."""
+    job = Job(world)
+    line = job.start("--hold", "--lease", "23", "--grace", "11")
+    job.await_start(3 * START)
+    for count, (away, ends_role) in enumerate(((0, False), (6, False), (20, True)), 1):
+        wait_until(now() + 15)
+        stopped = world.broker.kill()
+        world.wait("SIGTERM for the command", 20, lambda at=stopped: max(line.times("stopping"), default=0) > at)
+        ended = now()
+        wait_until(ended + away)
+        started = job.await_start(5 * START, world.broker.start())[0]
+        wait_until(now() + 6)
+        entries = [entry for entry in ask(line, "history") if entry["cause"] == "lease-lost"]
+        check(sum(entry["count"] for entry in entries) == count, entries)
+        check((entries[0]["epoch"] is not None) == ends_role == ("lost its lease" in entries[0]["summary"]), entries)
+        check(abs(entries[0]["outage"] - (started - ended)) < 1.5, f"down for {started - ended:.1f} s: {entries}")
+
+
 @case(seconds=40, timing=DEFAULTS, slack=0.02)
 def line_with_a_frozen_runner_still_loses_the_role(world: World) -> None:
     """Under --hold, the supervisor ends the command without its runner, and the standby takes over."""

@@ -483,6 +483,9 @@ static void handle_command_end(struct runner *runner, const struct report *repor
     if (runner->settings->never_waits && was_stopped && !runner->control.is_leaving) {
         stop_and_exit(runner, RUN_NOT_LEADER, "the role has ended, so the command was stopped");
     }
+    if (report->has_lapsed && !runner->control.is_leaving) {
+        runner_registration_lapse(&runner->registration, &runner->agent);
+    }
     if (!was_stopped && !runner->control.is_leaving) {
         // A command that must keep running has failed with any status.
         runner->must_restart = runner->settings->restarts;

@@ -156,6 +156,18 @@ void runner_registration_update(struct runner_registration *registration, const 
     }
 }
 
+void runner_registration_lapse(struct runner_registration *registration, const struct agent *agent)
+{
+    char body[96];
+    if (registration->group[0] == '\0') {
+        return;
+    }
+    snprintf(body, sizeof body, "{\"id\": \"%s\", \"state\": \"stopped\", \"lapsed\": true}",
+             registration->id);
+    registration->has_started = registration->is_adding = false;
+    registration->owes_stop = !put(agent, registration->group, "runner", body);
+}
+
 void runner_registration_end(const struct runner_registration *registration,
                              const struct agent *agent, const char *outcome,
                              const struct task_failure *failure)

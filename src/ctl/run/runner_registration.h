@@ -49,6 +49,9 @@ void runner_registration_disconnect(struct runner_registration *registration);
 // reported only if `is_ready`. Waits up to a second for the response.
 void runner_registration_update(struct runner_registration *registration, const struct agent *agent,
                                 bool has_role, bool is_ready, bool is_running);
+// Tells the agent that the command has stopped because the lease was running out. The lease may
+// have been renewed since. Waits up to a second for the response.
+void runner_registration_lapse(struct runner_registration *registration, const struct agent *agent);
 // Tells the agent why this process exits: "left", "finished" or "failed". Call only after the
 // command has ended. Waits up to a second for the response.
 void runner_registration_end(const struct runner_registration *registration,

@@ -327,6 +327,7 @@ static void enforce_deadline(struct watch *watch)
     if (action != DEADLINE_WAIT && watch->deadline.term_sent_ns == 0 && !is_notice) {
         watch->is_overdue = true;
     }
+    watch->report.has_lapsed |= is_notice;
     if (action == DEADLINE_TERM) {
         terminate(watch);
     } else if (action == DEADLINE_KILL) {

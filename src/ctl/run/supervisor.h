@@ -26,6 +26,7 @@ struct report {
     int status;          // REPORT_ENDED: the command's wait() status
     bool was_terminated; // REPORT_ENDED: the supervisor had to signal the command
     bool is_grace_over;  // REPORT_ENDED: a process has outlasted the grace period, and was killed
+    bool has_lapsed;     // REPORT_ENDED: under `hold`, it was stopped as the lease was running out
 };
 
 struct supervisor {

@@ -403,6 +403,9 @@ json_t *incident_to_json(const struct incident *incident, const char *began)
     if (incident->cause == INCIDENT_STOP && incident->ends_role) {
         phrase = "stopped the service as ordered"; // the order has an entry of its own
     }
+    if (incident->cause == INCIDENT_LEASE_LOST && !incident->ends_role && has_outage) {
+        phrase = "was cut off or stalled, and stopped the service as its lease ran out";
+    }
     // That proves no orderly stop: the leave may be that of a process which has followed a crash.
     if (incident->cause == INCIDENT_UNKNOWN && incident->has_left) {
         phrase = "left the group";

@@ -355,7 +355,9 @@ void incidents_runner_ended(struct agent_group *group, bool has_failed, const js
         return;
     }
     struct tenures *tenures = &history->tenures;
-    if (tenures->exit_ns != 0 && tenures->exit.cause != INCIDENT_RUNNER_STOPPED) {
+    bool was_orderly = tenures->exit.cause == INCIDENT_RUNNER_STOPPED ||
+                       tenures->exit.cause == INCIDENT_LEASE_LOST;
+    if (tenures->exit_ns != 0 && !was_orderly) {
         if (!has_failed || !group->agent->settings->restarts_job) {
             return; // the service is still down from the first failure
         }
@@ -373,6 +375,19 @@ void incidents_runner_ended(struct agent_group *group, bool has_failed, const js
                               json_string_value(json_object_get(report, "cause")));
     incident_copy_text(tenures->exit.resource, sizeof tenures->exit.resource,
                        json_string_value(json_object_get(report, "resource")));
+    incident_collapse(&history->exchange.table, &tenures->exit);
+    wake(history);
+}
+
+void incidents_runner_lapsed(struct agent_group *group)
+{
+    struct group_history *history = history_of(group);
+    if (history == NULL || !group->is_steady || history->tenures.exit_ns != 0) {
+        return;
+    }
+    struct tenures *tenures = &history->tenures;
+    tenures->exit_ns = tenures->reported_ns = clock_boottime_ns();
+    tenures->exit = new_entry(history, INCIDENT_LEASE_LOST, NULL, NULL);
     incident_collapse(&history->exchange.table, &tenures->exit);
     wake(history);
 }

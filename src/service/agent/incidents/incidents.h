@@ -19,6 +19,9 @@ void incidents_resign(struct agent_group *group, enum incident_cause cause, cons
 // interface"), or NULL if its connection has closed without one.
 void incidents_runner_ended(struct agent_group *group, bool has_failed, const json_t *report);
 
+// Records that such a runner has stopped its command because the lease was running out (rule L9).
+void incidents_runner_lapsed(struct agent_group *group);
+
 // Records that such a runner has only lost its connection.
 void incidents_runner_returned(struct agent_group *group);
 

@@ -157,7 +157,8 @@ static void end_own(struct tenures *tenures, const struct actor_event *event)
     if (end.cause == INCIDENT_CHECK_FAILED) {
         snprintf(end.resource, sizeof end.resource, "check number %d",
                  tenures->group->failing_check);
-    } else if (why.is_for_runner && tenures->exit_ns != 0) {
+    } else if (why.is_for_runner && tenures->exit_ns != 0 &&
+               tenures->exit.cause != INCIDENT_LEASE_LOST) {
         end.cause = tenures->exit.cause;
     }
     bool has_failed = tenures->exit_ns != 0 && tenures->exit.cause == INCIDENT_SERVICE_FAILED;
@@ -190,6 +191,9 @@ static void follow_exit(struct tenures *tenures, int64_t now_ns)
         // With several runners, nothing shows that one is missing.
         tenures->exit_ns = is_up && is_late ? 0 : tenures->exit_ns;
         return;
+    }
+    if (exit->cause == INCIDENT_LEASE_LOST && !is_up) {
+        return; // the role may still end, and that entry then covers the outage
     }
     if (is_up) {
         memcpy(exit->to, exit->from, sizeof exit->to);

@@ -146,6 +146,9 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
         if (serves && i >= RUNNER_LEFT && i <= RUNNER_FAILED) {
             incidents_runner_ended(group, i == RUNNER_FAILED, body);
         }
+        if (serves && i == RUNNER_STOPPED && json_is_true(json_object_get(body, "lapsed"))) {
+            incidents_runner_lapsed(group);
+        }
         if (runners_report(group, id, (enum runner_report)i,
                            json_is_true(json_object_get(body, "external")))) {
             orders_driver_notify(group, serves && i == RUNNER_FAILED ? body : NULL);
