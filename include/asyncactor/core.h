@@ -6,8 +6,8 @@
 //
 //     time and packets in -> one step -> packets, events and the next deadline out
 //
-// Link with libasyncactor-core.a. For another target, compile src/core, src/core/wire and
-// src/core/firmware with its toolchain; examples/firmware does so for a Cortex-M4.
+// Link with libasyncactor-core.a. For another target, compile the core's sources with its
+// toolchain; the Makefile of examples/firmware selects them, and does so for a Cortex-M4.
 #ifndef ASYNCACTOR_CORE_H
 #define ASYNCACTOR_CORE_H
 
