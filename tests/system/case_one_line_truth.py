@@ -120,6 +120,23 @@ def line_records_a_stop_for_an_outage(world: World) -> None:
         check(abs(entries[0]["outage"] - (started - ended)) < 1.5, f"down for {started - ended:.1f} s: {entries}")
 
 
+@case(seconds=80, timing=DEFAULTS, slack=0.02)
+def line_records_a_stop_before_a_failed_start(world: World) -> None:
+    """The command fails at once when it starts again after an outage. The history has both entries."""
+    script = 'mkdir "$0" || exit 3; trap \'mkdir "$0/stopped"; exit\' TERM; sleep 100000 & wait'
+    marks = world.dir / "marks"
+    line = Job(world).line(["sh", "-c", script, marks], "--hold", "--lease", "23", "--grace", "11", "--restart")
+    world.wait("the command", 3 * START, marks.exists)
+    wait_until(now() + 15)
+    world.broker.kill()
+    world.wait("SIGTERM for the command", 20, (marks / "stopped").exists)
+    wait_until(now() + 6)
+    world.broker.start()
+    world.wait("the failure", 10, lambda: line.said("-> restarting"))
+    entries = [entry for entry in ask(line, "history") if entry["cause"] == "lease-lost"]
+    check(len(entries) == 1 and entries[0]["epoch"] is None and entries[0]["outage"] > 5, entries)
+
+
 @case(seconds=40, timing=DEFAULTS, slack=0.02)
 def line_with_a_frozen_runner_still_loses_the_role(world: World) -> None:
     """Under --hold, the supervisor ends the command without its runner, and the standby takes over."""

@@ -355,6 +355,9 @@ void incidents_runner_ended(struct agent_group *group, bool has_failed, const js
         return;
     }
     struct tenures *tenures = &history->tenures;
+    if (has_failed && tenures->exit_ns != 0 && tenures->exit.cause == INCIDENT_LEASE_LOST) {
+        tenures_note_restart(tenures, clock_boottime_ns()); // no poll has seen the command run
+    }
     bool was_orderly = tenures->exit.cause == INCIDENT_RUNNER_STOPPED ||
                        tenures->exit.cause == INCIDENT_LEASE_LOST;
     if (tenures->exit_ns != 0 && !was_orderly) {

@@ -181,6 +181,15 @@ static void end_own(struct tenures *tenures, const struct actor_event *event)
     tenures->resignation.cause = INCIDENT_UNKNOWN;
 }
 
+void tenures_note_restart(struct tenures *tenures, int64_t now_ns)
+{
+    struct incident *exit = &tenures->exit;
+    memcpy(exit->to, exit->from, sizeof exit->to);
+    exit->outage_ms = (now_ns - tenures->exit_ns) / NS_PER_MS;
+    tenures->exit_ns = 0;
+    exchange_add(tenures->exchange, tenures->group, exit);
+}
+
 // Records a failure after which the role stays here.
 static void follow_exit(struct tenures *tenures, int64_t now_ns)
 {
@@ -192,16 +201,15 @@ static void follow_exit(struct tenures *tenures, int64_t now_ns)
         tenures->exit_ns = is_up && is_late ? 0 : tenures->exit_ns;
         return;
     }
-    if (exit->cause == INCIDENT_LEASE_LOST && !is_up) {
+    if (is_up) {
+        tenures_note_restart(tenures, now_ns);
+        return;
+    }
+    if (exit->cause == INCIDENT_LEASE_LOST) {
         return; // the role may still end, and that entry then covers the outage
     }
-    if (is_up) {
-        memcpy(exit->to, exit->from, sizeof exit->to);
-        exit->outage_ms = (now_ns - tenures->exit_ns) / NS_PER_MS;
-        tenures->exit_ns = 0;
-    }
     const struct incident *entry = incident_find(&tenures->exchange->table, exit);
-    if (is_up || (is_late && (entry == NULL || entry->last < exit->last))) {
+    if (is_late && (entry == NULL || entry->last < exit->last)) {
         exchange_add(tenures->exchange, tenures->group, exit);
     }
 }

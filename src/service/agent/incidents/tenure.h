@@ -42,6 +42,9 @@ bool tenures_event(struct tenures *tenures, const struct actor_event *event);
 // Call also after each message of the exchange. Returns when to call again, or INT64_MAX.
 int64_t tenures_run(struct tenures *tenures);
 
+// Call while `exit_ns` is set, once the service has started again here. Completes and adds `exit`.
+void tenures_note_restart(struct tenures *tenures, int64_t now_ns);
+
 // Whether the last takeover is so recent that its notification should wait for the outcome.
 bool tenures_are_settling(const struct tenures *tenures);
 
