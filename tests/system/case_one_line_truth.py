@@ -102,7 +102,7 @@ def line_blames_no_runner_for_an_outage(world: World) -> None:
 
 @case(seconds=250, timing=DEFAULTS, slack=0.02)
 def line_records_a_stop_for_an_outage(world: World) -> None:
-    """Under --hold, the history has one entry for each stop, whether or not the role ends, with the command's outage."""
+    """Under --hold, the history has one entry with the outage for each stop, whether or not the role ends."""
     job = Job(world)
     line = job.start("--hold", "--lease", "23", "--grace", "11")
     job.await_start(3 * START)
