@@ -148,6 +148,32 @@ def line_waits_for_a_silent_leader(world: World) -> None:
     check(newcomer.said("a silent node") and not newcomer.said("warning"), newcomer.log)
 
 
+@case(seconds=200, timing=DEFAULTS)
+def line_waits_for_a_claimant_that_is_cut_off(world: World) -> None:
+    """A leader crashes and restarts, and its successor is cut off between its claim and its first heartbeat."""
+    for phase in (0, 3, 6):  # what the third line tells the newcomer depends on who has the turn
+        job = Job(world)
+        leader = job.start()
+        job.await_start()
+        proxy = Proxy(world.broker.port)
+        world.stack.callback(proxy.close)
+        successor = job.start("--prefer", "9", url=proxy.url, stop=100)
+        job.start()
+        wait_until(now() + 25 + phase)
+        leader.may_end = True
+        leader.remove()
+        wait_until(now() + 0.5)
+        proxy.cut()
+        cut = now()
+        job.start()
+        started, line = job.await_start(START, cut)
+        check(line is successor, "the claim has not counted before the cut")
+        job.await_start(START, started)
+        for line in job.lines:
+            line.may_end = True
+            line.remove()
+
+
 def move_around(job, options=(), how=({}, {})):
     """The command moves at a stop, and back at a crash."""
     first = job.start(*options, **how[0])

@@ -23,6 +23,16 @@ static void count_presence(void *count, const char *name, uint32_t index)
     ++*(int *)count;
 }
 
+// A member that another node has only named is still silent. It may have claimed the role just
+// before it was cut off, and no member reports the lease of a mere claim (rule L1).
+static void count_unheard_candidate(void *count, const struct actor_other *other)
+{
+    bool may_lead = !other->is_observer && !other->is_unready && other->back_by_ns == 0;
+    if (may_lead && other->heard_ns == 0) {
+        ++*(int *)count;
+    }
+}
+
 static void end_wait(uv_timer_t *timer)
 {
     uv_timer_stop(timer);
@@ -32,9 +42,10 @@ static void end_wait(uv_timer_t *timer)
 static void look_for_silent_node(uv_timer_t *timer)
 {
     struct agent_group *group = timer->data;
-    int presences = 0;
+    int presences = 0, unheard = 0;
     actor_presences(group->actor, count_presence, &presences);
-    if (presences <= group->state.others) {
+    actor_others(group->actor, count_unheard_candidate, &unheard);
+    if (presences <= group->state.others - unheard) {
         end_wait(timer);
         return;
     }
