@@ -6,7 +6,7 @@ import json
 from collections.abc import Callable
 
 import manual
-from clock import check
+from clock import Failure, check
 from fleet import start_in_background
 from guest import wait
 from services import Pair
@@ -24,7 +24,10 @@ def await_change(pair: Pair, script: str, *expected: str) -> None:
 
     before = len(changes())
     pair.guests[1].run(script)
-    wait(f"{expected} after `{script}`", 30, lambda: changes()[before:] == list(expected))
+    try:
+        wait(f"{expected} after `{script}`", 30, lambda: changes()[before:] == list(expected))
+    except Failure as failure:
+        raise Failure(f"{failure}; before it came {changes()[:before]}, and then {changes()[before:]}") from None
 
 
 def await_members(pair: Pair, count: int) -> None:
@@ -94,6 +97,8 @@ def serf(pair: Pair) -> None:
     wait("the program's lead", 60, lambda: "leader: me" in (first.shared / "program").read_text())
     expected = ["join"]
     for script, event in 2 * [("systemctl stop actord", "leave"), ("systemctl start actord", "join")]:
+        if event == "leave":  # an agent that stops before it has met the others repeats its events (doc/serf.md)
+            wait("the members", 30, lambda: second.succeeds(f"actorctl members | grep -w {first.name}"))
         await_change(pair, script, event)
         expected.append(event)
         wait(f"the program's {event}", 30, lambda: len(callbacks(second.name)) >= len(expected))
