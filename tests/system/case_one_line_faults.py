@@ -12,7 +12,7 @@ from case_tls import Authority
 from case_udp import start_lan
 from cases import SERF, case
 from clock import check, now, require_virtual_clock, wait_until
-from ctl import ask
+from ctl import ask, ctl
 from one_line import START, STUBBORN, Job
 from proxy import Proxy
 from world import DEFAULTS, World
@@ -172,6 +172,20 @@ def line_waits_for_a_claimant_that_is_cut_off(world: World) -> None:
         for line in job.lines:
             line.may_end = True
             line.remove()
+
+
+@case(seconds=90, timing=DEFAULTS)
+def line_does_not_wait_for_a_disabled_host(world: World) -> None:
+    """A disabled host sends nothing to a newcomer, and yet is not taken for a silent leader."""
+    job = Job(world)
+    first, second = job.pair()
+    check(ctl(first, "disable").returncode == 0, "the leader was not disabled")
+    wait_until(now() + 30)
+    second.terminate()
+    second.expect(0, START)
+    restarted = now()
+    third = job.start()
+    check(job.await_start(START, restarted)[1] is third and not third.said("a silent node"), third.log)
 
 
 def move_around(job, options=(), how=({}, {})):

@@ -23,14 +23,31 @@ static void count_presence(void *count, const char *name, uint32_t index)
     ++*(int *)count;
 }
 
-// A member that another node has only named is still silent. It may have claimed the role just
-// before it was cut off, and no member reports the lease of a mere claim (rule L1).
-static void count_unheard_candidate(void *count, const struct actor_other *other)
+struct candidates {
+    int heard, unheard;
+};
+
+static void count_candidate(void *context, const struct actor_other *other)
 {
-    bool may_lead = !other->is_observer && !other->is_unready && other->back_by_ns == 0;
-    if (may_lead && other->heard_ns == 0) {
-        ++*(int *)count;
+    struct candidates *candidates = context;
+    if (other->is_observer || other->is_unready || other->back_by_ns != 0) {
+        return;
     }
+    if (other->heard_ns != 0) {
+        candidates->heard++;
+    } else {
+        candidates->unheard++;
+    }
+}
+
+// A member that only another node's list has named may have been cut off just after its claim, and
+// no member reports the lease of a claim (rule L1). But a disabled member sends nothing either. So
+// such members count as silent only beside a living candidate, which will lead when that is safe.
+static int count_responsive_members(const struct agent_group *group)
+{
+    struct candidates candidates = {0};
+    actor_others(group->actor, count_candidate, &candidates);
+    return group->state.others - (candidates.heard > 0 ? candidates.unheard : 0);
 }
 
 static void end_wait(uv_timer_t *timer)
@@ -42,10 +59,9 @@ static void end_wait(uv_timer_t *timer)
 static void look_for_silent_node(uv_timer_t *timer)
 {
     struct agent_group *group = timer->data;
-    int presences = 0, unheard = 0;
+    int presences = 0;
     actor_presences(group->actor, count_presence, &presences);
-    actor_others(group->actor, count_unheard_candidate, &unheard);
-    if (presences <= group->state.others - unheard) {
+    if (presences <= count_responsive_members(group)) {
         end_wait(timer);
         return;
     }
