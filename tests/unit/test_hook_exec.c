@@ -264,7 +264,9 @@ static const struct {
     {"alert= ntfy/SECRET?tpl=1&", "ntfy"},
     {"alert=[::1]:80?key=SECRET&a=1", "[::1]:80"},
     {"alert=me:SECRET@ntfy.sh/a?b=1&c=2", "...@ntfy.sh"},
+#ifdef HAVE_CURL
     {"alert=https://ntfy.sh/SECRET?tpl=1&m={{.text}}", NULL},
+#endif
     {"alert=ntfy.sh/SECRET?tpl=1", NULL},
     {"alert=curl ntfy.sh/SECRET?tpl=1&m=2", NULL},
     {"alert=hooks.d/page-?.sh&&hooks.d/second", NULL},
