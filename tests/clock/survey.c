@@ -21,13 +21,13 @@ static bool read_line(int fd, char line[LINE_SIZE])
     return length > 0;
 }
 
-// Returns -1 if there is no such thread.
+// Returns -1 if there is no such thread, or with EACCES if the file is only for root.
 static int open_thread_file(int id, const char *name)
 {
     char path[LINE_SIZE];
     snprintf(path, sizeof path, "/proc/%d/task/%d/%s", id, id, name);
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 && errno != ENOENT && errno != ESRCH) {
+    if (fd < 0 && errno != ENOENT && errno != ESRCH && errno != EACCES) {
         err(FAILURE, "cannot open %s", path);
     }
     return fd;
@@ -65,8 +65,10 @@ static void add_thread(struct survey *survey, int id)
     if (thread.stat_fd < 0) {
         return;
     }
+    // Once an ending thread has freed its memory, its files belong to root, and an ordinary user
+    // cannot open this one. The thread must still be watched, since it will wake its parent.
     thread.syscall_fd = open_thread_file(id, "syscall");
-    if (thread.syscall_fd < 0) {
+    if (thread.syscall_fd < 0 && errno != EACCES) {
         close(thread.stat_fd);
         return;
     }
@@ -84,7 +86,9 @@ static void remove_thread(struct survey *survey, int index)
     times->wake_ns = NO_DEADLINE;
     times->alarm_ns = NO_DEADLINE;
     times->start_ns = 0;
-    close(thread->syscall_fd);
+    if (thread->syscall_fd >= 0) {
+        close(thread->syscall_fd);
+    }
     close(thread->stat_fd);
     *thread = survey->threads[--survey->count];
 }
@@ -128,9 +132,10 @@ static bool read_cpu_clocks(struct survey *survey)
 
 // The file `syscall` says "running" until the thread has left the run queue. The state in `stat`
 // would not do: it is S already while the thread tests the condition that it may wait for.
-static bool is_runnable(const char *syscall_line)
+static bool is_runnable(const struct surveyed_thread *thread)
 {
-    return syscall_line[0] == 'r';
+    char line[LINE_SIZE];
+    return thread->syscall_fd >= 0 && read_line(thread->syscall_fd, line) && line[0] == 'r';
 }
 
 // The file `syscall` alone would not do either: a thread that is woken onto an idle core joins the
@@ -144,10 +149,7 @@ static bool read_activity(const struct surveyed_thread *thread, enum activity *a
         return false;
     }
     const char state = strrchr(line, ')')[2]; // the line begins "ID (NAME) STATE"
-    if (!read_line(thread->syscall_fd, line)) {
-        return false;
-    }
-    if (state == 'R' || is_runnable(line)) {
+    if (state == 'R' || is_runnable(thread)) {
         *activity = ACTIVITY_RUNNABLE;
     } else {
         *activity = state == 'D' ? ACTIVITY_IN_KERNEL : ACTIVITY_NONE;
@@ -184,9 +186,7 @@ void survey_open(struct survey *survey, struct shared_clock *clock)
 
 enum activity survey_take(struct survey *survey)
 {
-    char line[LINE_SIZE];
-    if (survey->busy < survey->count && read_line(survey->threads[survey->busy].syscall_fd, line) &&
-        is_runnable(line)) {
+    if (survey->busy < survey->count && is_runnable(&survey->threads[survey->busy])) {
         return ACTIVITY_RUNNABLE;
     }
 

@@ -17,7 +17,7 @@ enum activity {
 
 struct surveyed_thread {
     int id, process_id;
-    int syscall_fd, stat_fd; // its files in /proc
+    int syscall_fd, stat_fd; // its files in /proc; the first is -1 if it was denied
     clockid_t cpu_clock;     // of the process; only its main thread has this and the next field
     int64_t cpu_ns;
 };
