@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
-"""The programs and recipes of doc/election.md. tests/system/case_manual_operator.py runs its commands."""
+"""The programs and recipes of doc/election.md, and the program of doc/library.md that takes turns.
 
+tests/system/case_manual_operator.py runs the commands of doc/election.md."""
+
+import itertools
 import subprocess
 import textwrap
 
@@ -85,19 +88,46 @@ def election_in_readme(world: World) -> None:
     check_one_works(world, [start(world, name, manual.block("readme-python")) for name in ("one", "two")])
 
 
+def build_in_c(world: World, file: str, source: str, command: str) -> tuple[tuple[str, ...], str]:
+    """Builds a program with the first half of its command. Returns a shell that finds it, and the second half."""
+    (world.dir / file).write_text(source.replace(BROKER, world.url))
+    library = ACTORD.parent / ".libs"
+    paths = (f"CPATH={ROOT}/include", f"LIBRARY_PATH={library}", f"LD_LIBRARY_PATH={library}")
+    shell = ("env", "-C", str(world.dir), *paths, "sh", "-c")
+    build, run = command.strip().split(" && ")
+    subprocess.run([*shell, build], check=True)
+    return shell, run
+
+
 @case(seconds=40, timing=DEFAULTS)
 def election_in_c(world: World) -> None:
     """The C program builds with the page's command, and works on one copy."""
     world.start_broker()
-    source, command = manual.blocks("election-c")
-    (world.dir / "job.c").write_text(source.replace(BROKER, world.url))
-    library = ACTORD.parent / ".libs"
-    paths = (f"CPATH={ROOT}/include", f"LIBRARY_PATH={library}", f"LD_LIBRARY_PATH={library}")
-    shell = ("env", "-C", str(world.dir), *paths, "sh", "-c")
-    build, run = command.split(" && ")
-    subprocess.run([*shell, build], check=True)
+    shell, run = build_in_c(world, "job.c", *manual.blocks("election-c"))
     copies = [Program(world, name, *shell, f"exec {run.replace('one', name)}") for name in ("one", "two")]
     check_one_works(world, copies)
+
+
+@case(seconds=50, timing=DEFAULTS)
+def turns_in_c(world: World) -> None:
+    """Two copies of the program under "Taking turns" work alternately, a whole turn each, and name the holder."""
+    world.start_broker()
+    shell, run = build_in_c(world, "turns.c", *manual.blocks("library-turns"))
+    output = world.dir / "output"  # one file for both copies keeps their lines in order
+    output.touch()
+    copies = [Program(world, name, *shell, f"exec {run.replace('one', name)} 2>>output") for name in ("one", "two")]
+
+    def steps_in_a_row() -> list[int]:
+        steps = [line for line in output.read_text().splitlines() if line.endswith(" works")]
+        return [len(list(same)) for _, same in itertools.groupby(steps)]
+
+    world.wait("four changes of the worker", 120, lambda: len(steps_in_a_row()) > 4)
+    # Copies that work at once alternate after each step. A turn of 8.5 s has room for eight steps.
+    check(min(steps_in_a_row()[:4]) >= 7, output.read_text())
+    check({"turn: me", "turn: one", "turn: two"} <= set(output.read_text().splitlines()), output.read_text())
+    for copy in copies:
+        copy.terminate()
+        check(copy.wait(3) == 0, f"{copy.name} has ended with {copy.process.returncode}")
 
 
 @case(seconds=40, timing=DEFAULTS)
