@@ -2,6 +2,7 @@
 """`actord ... -- COMMAND` through random faults, and on each transport."""
 
 import collections
+import itertools
 import os
 import random
 import signal
@@ -148,17 +149,18 @@ def line_waits_for_a_silent_leader(world: World) -> None:
     check(newcomer.said("a silent node") and not newcomer.said("warning"), newcomer.log)
 
 
-@case(seconds=200, timing=DEFAULTS)
+@case(seconds=400, timing=DEFAULTS, slack=0.02)
 def line_waits_for_a_claimant_that_is_cut_off(world: World) -> None:
     """A leader crashes and restarts, and its successor is cut off between its claim and its first heartbeat."""
-    for phase in (0, 3, 6):  # what the third line tells the newcomer depends on who has the turn
+    # What the third member tells the newcomer depends on who has the turn.
+    for phase, is_third_a_line in itertools.product((0, 3, 6), (True, False)):
         job = Job(world)
         leader = job.start()
         job.await_start()
         proxy = Proxy(world.broker.port)
         world.stack.callback(proxy.close)
         successor = job.start("--prefer", "9", url=proxy.url, stop=100)
-        job.start()
+        third = job.start() if is_third_a_line else world.node(f"watcher{phase}", "--never", groups=[job.group])
         wait_until(now() + 25 + phase)
         leader.may_end = True
         leader.remove()
@@ -169,14 +171,14 @@ def line_waits_for_a_claimant_that_is_cut_off(world: World) -> None:
         started, line = job.await_start(START, cut)
         check(line is successor, "the claim has not counted before the cut")
         job.await_start(START, started)
-        for line in job.lines:
+        for line in {*job.lines, third}:
             line.may_end = True
             line.remove()
 
 
 @case(seconds=90, timing=DEFAULTS)
 def line_does_not_wait_for_a_disabled_host(world: World) -> None:
-    """A disabled host sends nothing to a newcomer, and yet is not taken for a silent leader."""
+    """A disabled host sends a newcomer only a `tell`, and is not taken for a silent leader."""
     job = Job(world)
     first, second = job.pair()
     check(ctl(first, "disable").returncode == 0, "the leader was not disabled")

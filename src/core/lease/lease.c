@@ -346,6 +346,15 @@ void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
     send_claim(e, fx);
 }
 
+// The claim must precede the application's greeting, from which a newcomer would conclude that this
+// node is alive and has no lease (rule L2). Only acknowledgements limit the rate (rule J6).
+void lease_repeat_claim(struct engine *e)
+{
+    if (e->lease.state == LEASE_CLAIMING && !is_voting(e) && e->config.lease_ns > 0) {
+        e->lease.send_ns = earlier(e->lease.send_ns, e->now_ns);
+    }
+}
+
 static int64_t begin_ns(const struct engine *e)
 {
     const struct lease *lease = &e->lease;

@@ -11,6 +11,9 @@ void lease_init(struct engine *e);
 // (`is_successor`), it does not wait for competing claims (rule L5).
 void lease_claim(struct engine *e, bool is_successor, struct effects *fx);
 
+// Call at a newcomer's `init`. A claimant then repeats its claim in this step (rule L2).
+void lease_repeat_claim(struct engine *e);
+
 // Ends this node's claim or role at once, without naming a successor. Does nothing if there is
 // neither.
 void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *fx);
