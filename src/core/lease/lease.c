@@ -600,6 +600,25 @@ void lease_cancel_hand_over(struct engine *e)
     }
 }
 
+// Cancels the repeat that was planned in case the newest heartbeat stays unconfirmed (rule L11).
+// Call before the confirmation is recorded.
+static void cancel_repeat(struct engine *e, node_id sender, const struct message *confirmation)
+{
+    struct lease *lease = &e->lease;
+    const struct renewal *newest = &lease->newest;
+    if (is_voting(e) || sender != newest->deputy || confirmation->lease.heard != newest->seq) {
+        return;
+    }
+    // The heartbeat after a term's first confirmation shows the backing to a rival (rule L4).
+    if (!support_is_backed(e) || lease->confirmed_ns >= newest->sent_ns) {
+        return;
+    }
+    // A heartbeat that is due sooner has another purpose, such as the response to an `init`.
+    if (lease->send_ns == newest->sent_ns + e->params.gap_ns / 2) {
+        lease->send_ns = newest->sent_ns + interval_ns(e);
+    }
+}
+
 static void handle_release(struct engine *e, node_id sender, const struct message *m,
                            struct effects *fx)
 {
@@ -613,6 +632,7 @@ static void handle_release(struct engine *e, node_id sender, const struct messag
         }
         return;
     }
+    cancel_repeat(e, sender, m);
     lease->confirmed_seq = sender == lease->confirmed_by
                                ? later(lease->confirmed_seq, m->lease.heard)
                                : m->lease.heard;
