@@ -779,6 +779,18 @@ TEST(x1_entry_is_not_random_on_a_ring_of_actord_nodes)
     ck_expected(take_turns(2, 3), true);
 }
 
+// The Python outsider z is expected in slot 11, but has gone by the next one.
+TEST(x1_entry_is_not_random_after_the_python_outsider_has_gone)
+{
+    script_config(s)->params.nodes = 2;
+    set_entry_draw(1);
+    given_ring("ab", "a b");
+    hear_init(s, "z");
+    take_turns(2, 11);
+    gone(s, "z");
+    ck_expected(take_turns(12, 12), true);
+}
+
 TEST(x1_entry_is_not_random_on_a_ring_with_room)
 {
     set_entry_draw(1);

@@ -306,13 +306,11 @@ void schedule_begin_turn(struct engine *e)
     struct node *head = nodes_get(&e->nodes, head_id(e));
     head->sent_slot = e->turn.slot;
 
-    // has_python_node() sees the last slot's expected outsider until the new one is stored.
-    node_id expected = find_expected(e);
+    e->schedule.expected = find_expected(e);
     e->schedule.lost_random_entry = false;
-    if (expected == SELF && enters_at_random(e)) {
+    if (e->schedule.expected == SELF && enters_at_random(e)) {
         e->schedule.lost_random_entry = !wins_random_entry(e);
     }
-    e->schedule.expected = expected;
     e->schedule.expected_by_ns = e->now_ns + slot_times_missed_turn_ns(&e->params, head->is_actord);
     e->schedule.is_certain = e->schedule.entry.is_observed;
 }
