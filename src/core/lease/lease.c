@@ -570,7 +570,10 @@ void lease_expire(struct engine *e, struct effects *fx)
         enum untag_reason reason = is_linked(e) ? UNTAG_LEASE : UNTAG_LINK;
         lease_abandon(e, has_slept ? UNTAG_SUSPEND : reason, fx);
     } else if (e->now_ns >= lease->confirm_by_ns) {
-        emit_note(fx, NOTE_NO_SUCCESSOR, nodes_name(&e->nodes, lease->successor));
+        // The note says that this node remains the leader.
+        if (lease->state == LEASE_LEADING) {
+            emit_note(fx, NOTE_NO_SUCCESSOR, nodes_name(&e->nodes, lease->successor));
+        }
         lease_cancel_hand_over(e);
     }
     deputy_expire(e, fx);
