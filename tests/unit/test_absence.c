@@ -91,8 +91,9 @@ TEST(s5_absence_brings_no_unlisted_node_back_into_the_list, .loops = COUNT(depar
     hear_away(s, "b", 60);
     departures[_i]();
     at(s, 27); // m holds the turn
-    ck_assert(transcript_contains("> view 8 by a"));
-    ck_assert(!transcript_contains("> view 9"));
+    const char *text = transcript(s);
+    ck_assert_ptr_nonnull(strstr(text, "> view 8 by a"));
+    ck_assert_ptr_null(strstr(text, "> view 9"));
 }
 
 TEST(s5_turn_of_an_absent_member_passes_to_the_next_node, .loops = COUNT(departures))

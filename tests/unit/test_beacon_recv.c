@@ -108,7 +108,7 @@ static void hear_beacon(int value, const char *history)
 static const char *slot_at(double now)
 {
     at(s, now);
-    for (const char *line = transcript(s); (line = strstr(line, " slot ")) != NULL; line++) {
+    for (const char *line = new_lines(s); (line = strstr(line, " slot ")) != NULL; line++) {
         line += strlen(" slot ");
         snprintf(last_slot, sizeof last_slot, "%.*s", (int)strcspn(line, "\n"), line);
     }
@@ -1703,6 +1703,17 @@ TEST(w1_no_beacon_within_two_and_a_half_gaps_of_connecting, .loops = COUNT(after
     hear_ping(s, 0, "h k m");
     hear_heir(s, "h", "m");
     ck_first_beacon_at(after_connecting[_i].sent_at);
+}
+
+// m sends at 10.5 s, and at the same moment loses to k, who hands over to it. No turn can follow an
+// own beacon sooner, and the wait after the head's beacon ends at the same time.
+TEST(w1_no_beacon_within_a_gap_of_the_last_one)
+{
+    join(s, "hk", hear_ping, 0, "h k m");
+    ck_first_beacon_at(10.5);
+    hear_ping(s, 9, "k h m");
+    k_hands_over();
+    ck_first_beacon_at(12);
 }
 
 // m's beacon is due at 10.5 s. If it overtook m's `vers` with `ready`: false, the receivers would

@@ -16,7 +16,7 @@ static char seen[65536];  // the lines about shards since the last forget_lines(
 
 static void collect(void)
 {
-    for (const char *line = transcript(s); *line != '\0';) {
+    for (const char *line = new_lines(s); *line != '\0';) {
         char text[256];
         size_t len = strcspn(line, "\n") + 1, used = strlen(seen);
         snprintf(text, sizeof text, "%.*s", (int)len, line);
