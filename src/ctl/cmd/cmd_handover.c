@@ -49,7 +49,7 @@ static void show_progress(const json_t *group, double waited_s, char shown[stati
     snprintf(step, sizeof step, "%s %.64s",
              testing[0] != '\0' ? "still testing" : "the service is still stopping on",
              testing[0] != '\0' ? testing : rest_text(group, "node"));
-    if (waited_s >= QUIET_S && strcmp(step, shown) != 0) {
+    if (waited_s >= (double)QUIET_S && strcmp(step, shown) != 0) {
         fail(STATUS_OK, "%s", step);
         memcpy(shown, step, sizeof step);
     }
@@ -80,7 +80,8 @@ int cmd_handover_steady(const struct agent *agent, const struct args *args)
     snprintf(route, sizeof route, "%s/steady", path);
     json_t *group = rest_call(agent, "PUT", route, json_string(target), &status);
     double gap_s = number_of(json_object_get(group, "parameters"), "gap");
-    double timeout_s = args->timeout_s > 0 ? args->timeout_s : MAX(TIMEOUT_S, TIMEOUT_GAPS * gap_s);
+    double timeout_s = args->timeout_s > 0 ? args->timeout_s
+                                           : MAX((double)TIMEOUT_S, (double)TIMEOUT_GAPS * gap_s);
     double begun = number_of(group, "mono"), deadline = begun + timeout_s;
     char tested[65] = "", shown[STEP_BYTES] = "";
     while (group != NULL && !has_moved(group, target) && number_of(group, "mono") < deadline) {

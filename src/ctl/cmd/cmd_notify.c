@@ -51,7 +51,7 @@ int cmd_notify(const struct agent *agent, const struct args *args)
         return fail(STATUS_USAGE, "usage: actorctl [OPTION]... notify --test");
     }
     int status = STATUS_USAGE;
-    double wait_s = args->timeout_s > 0 ? args->timeout_s : DELIVERY_S;
+    double wait_s = args->timeout_s > 0 ? args->timeout_s : (double)DELIVERY_S;
     int64_t until_ns = clock_boottime_ns() + (int64_t)(wait_s * 1e9);
     json_t *response = rest_group_call(agent, args, "POST", "/notify", json_null(), &status);
     for (bool waits = true; response != NULL && waits;) {

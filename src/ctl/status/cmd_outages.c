@@ -263,7 +263,8 @@ int cmd_outages(const struct agent *agent, const struct args *args)
         return fail(STATUS_REFUSED, "out of memory");
     }
     snprintf(resource, sizeof resource, "/outages%s?limit=10000&since=%.0f%s%s",
-             args->is_recent ? "/recent" : "", args->since_s > 0 ? args->since_s : SINCE_DEFAULT_S,
+             args->is_recent ? "/recent" : "",
+             args->since_s > 0 ? args->since_s : (double)SINCE_DEFAULT_S,
              args->count > 0 ? "&name=" : "", escaped);
     curl_free(escaped);
     return paged_list(agent, args, resource, key_of(args), print_outages);

@@ -260,7 +260,7 @@ static int64_t parse_length(const json_t *seconds)
         return 0;
     }
     const double for_s = json_number_value(seconds);
-    return for_s >= 1 && for_s <= FOR_MAX_S ? (int64_t)(for_s * (double)MS_PER_S) : -1;
+    return for_s >= 1 && for_s <= (double)FOR_MAX_S ? (int64_t)(for_s * (double)MS_PER_S) : -1;
 }
 
 static void mute(struct agent_group *group, const struct selection *selection, int64_t for_ms,

@@ -73,24 +73,25 @@ void check_station_print(const struct settings *settings, const struct group_set
     int pings = (for_s - 1) / keepalive_s; // between two reports
     double reports_a_day = (double)DAY_S / for_s;
     double bytes_a_day =
-        reports_a_day * (REPORT_BYTES + (double)topic_bytes(settings, group) + pings * PING_BYTES);
+        reports_a_day *
+        ((double)REPORT_BYTES + (double)topic_bytes(settings, group) + pings * PING_BYTES);
     double idle_s = MIN(for_s, keepalive_s);
     if (settings->is_quiet) {
         printf("group %s: a quiet station; it receives no beacons, and never takes the turn\n",
                group->name);
-        bytes_a_day += reports_a_day * PUBACK_BYTES;
+        bytes_a_day += reports_a_day * (double)PUBACK_BYTES;
     } else {
         struct actor_times times;
         actor_config_times(group->config, &times);
         print_beacons(group, &times);
-        bytes_a_day += times.turns_a_day * BEACON_BYTES;
+        bytes_a_day += times.turns_a_day * (double)BEACON_BYTES;
         idle_s = MIN(idle_s, seconds(times.cycle_ns));
     }
     printf("  it reports every %d s, %s\n", for_s,
            pings > 0 ? "with MQTT's pings in between" : "in place of MQTT's ping");
     printf("  idle traffic: about %.1f MB a month, with TCP and IP headers and without TLS\n",
-           bytes_a_day * MONTH_DAYS / 1e6);
-    if (idle_s >= NAT_TIMEOUT_S) {
+           bytes_a_day * (double)MONTH_DAYS / 1e6);
+    if (idle_s >= (double)NAT_TIMEOUT_S) {
         printf("  the connection is idle for %g s, but a NAT may forget it after %d s; shorten "
                "keepalive, and set report-every\n",
                idle_s, NAT_TIMEOUT_S);

@@ -44,7 +44,7 @@ static _Thread_local const struct actor_follower *running; // in this thread
 const char *actor_name_state_text(enum actor_name_state state)
 {
     return (unsigned)state <= ACTOR_NAME_FORGOTTEN
-               ? name_state_text((enum name_state)(state + NAME_ONLINE))
+               ? name_state_text((enum name_state)((unsigned)state + NAME_ONLINE))
                : "";
 }
 

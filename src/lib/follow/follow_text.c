@@ -18,7 +18,7 @@ static bool get_number(const json_t *object, const char *key, uint32_t *number)
 {
     const json_t *value = json_object_get(object, key);
     double found = json_is_number(value) ? json_number_value(value) : -1;
-    if (found < 0 || found > NUMBER_MAX) {
+    if (found < 0 || found > (double)NUMBER_MAX) {
         return false;
     }
     *number = (uint32_t)found;

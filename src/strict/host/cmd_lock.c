@@ -13,7 +13,7 @@
 // Returns how many seconds to wait for the lock, or 0 to wait indefinitely.
 static double lock_timeout_s(const struct args *args)
 {
-    return args->timeout_s == 0 && !args->waits ? RUN_RESPONSE_TIMEOUT_S : args->timeout_s;
+    return args->timeout_s == 0 && !args->waits ? (double)RUN_RESPONSE_TIMEOUT_S : args->timeout_s;
 }
 
 // Builds the URL path that requests the lock. The response is an event stream about that lock.

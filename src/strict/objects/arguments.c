@@ -27,7 +27,7 @@ static bool read_ttl(const struct item *item, double longest, struct call_option
 {
     double seconds = item->type == ITEM_FLOAT ? item->real : (double)item->number;
     if ((item->type != ITEM_FLOAT && item->type != ITEM_NUMBER) || item->is_negative ||
-        !(seconds >= TTL_MIN_S && seconds <= longest)) {
+        !(seconds >= (double)TTL_MIN_S && seconds <= longest)) {
         return false;
     }
     options->ttl_ms = milliseconds(seconds);

@@ -310,7 +310,7 @@ static bool parse_every(const json_t *value, uint32_t *every_s)
     if (json_is_string(value) && duration_parse(json_string_value(value), &every_ns)) {
         seconds = (double)every_ns / NS_PER_S;
     }
-    if (value != NULL && (seconds < 1 || seconds > EVERY_MAX_S)) {
+    if (value != NULL && (seconds < 1 || seconds > (double)EVERY_MAX_S)) {
         return false;
     }
     *every_s = (uint32_t)seconds;

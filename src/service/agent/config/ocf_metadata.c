@@ -45,8 +45,9 @@ static double parse_seconds(const char *text)
 static void add_timeout(json_t *timeouts, const char *name, double seconds)
 {
     if (seconds > json_number_value(json_object_get(timeouts, name))) {
-        json_object_set_new(timeouts, name,
-                            json_real(seconds < TIMEOUT_MAX_S ? seconds : TIMEOUT_MAX_S));
+        json_object_set_new(
+            timeouts, name,
+            json_real(seconds < (double)TIMEOUT_MAX_S ? seconds : (double)TIMEOUT_MAX_S));
     }
 }
 

@@ -528,7 +528,7 @@ static json_t *watchdog_of(struct builder *builder, cfg_t *service)
         locate(builder, section, "device", 0);
         refuse(builder, "watchdog: device must be /dev/watchdog, or that with a number");
     }
-    if (timeout_s < WATCHDOG_TIMEOUT_MIN_S || timeout_s > WATCHDOG_TIMEOUT_MAX_S ||
+    if (timeout_s < (double)WATCHDOG_TIMEOUT_MIN_S || timeout_s > (double)WATCHDOG_TIMEOUT_MAX_S ||
         timeout_s > (int)timeout_s) {
         locate(builder, section, "timeout", 0);
         refuse(builder, "watchdog: timeout must be %d to %d whole seconds", WATCHDOG_TIMEOUT_MIN_S,

@@ -66,8 +66,8 @@ static int run_for_job(struct agent agent, struct run_settings settings, int ino
 
 int cmd_run(const struct agent *agent, const struct args *args)
 {
-    double timeout_s =
-        args->timeout_s == 0 && args->never_waits ? RUN_RESPONSE_TIMEOUT_S : args->timeout_s;
+    double timeout_s = args->timeout_s == 0 && args->never_waits ? (double)RUN_RESPONSE_TIMEOUT_S
+                                                                 : args->timeout_s;
     const char *slash = strrchr(args->arguments[0], '/');
     const struct run_settings settings = {.kind = args->is_turn ? ROLE_TURN : ROLE_STEADY,
                                           .command = "run",
