@@ -293,6 +293,7 @@ struct name_register {
     int64_t heard_ns; // this agent has received everything up to this time
     struct {
         struct pace pace;
+        int64_t pause_ns; // no batch begins before this time, whatever the pace allows
         // An entry whose state topic is pending since a refusal, or NULL.
         const struct register_entry *refused;
         int64_t refused_ns;

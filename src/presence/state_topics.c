@@ -9,8 +9,10 @@
 
 enum {
     RETURN_MAX_S = 30, // the limit of state_topics_return_ns()
-    BATCH_MAX = 100,
-    REPEATS_MAX = 20, // the most repeats in a batch, which paces the return of lost topics
+    BATCH_MAX = 100,   // the slower paces of rule R12 derive from this size
+    // The most in PACE_PAUSE_MS. By default, EMQX stores only 1,000 retained messages a second, but
+    // acknowledges all.
+    WRITES_MAX = 16,
     CLEARED_DAYS = 7, // for this long, a broker's old database may bring a cleared topic back
 };
 
@@ -122,17 +124,21 @@ static void write_some(struct name_register *names, enum pending_work work, int 
 
 void state_topics_write(struct name_register *names, int64_t now_ns)
 {
-    const int size = pace_size(&names->states.pace, BATCH_MAX);
+    const struct pace *pace = &names->states.pace;
+    const int size = MIN(pace_size(pace, BATCH_MAX), WRITES_MAX);
     if (now_ns >= state_topics_deadline(names)) {
         write_some(names, PENDING_STATE, size, now_ns);
-        write_some(names, PENDING_STATE_REPEAT, size < REPEATS_MAX ? size : REPEATS_MAX, now_ns);
+        write_some(names, PENDING_STATE_REPEAT, size, now_ns);
+        names->states.pause_ns = now_ns + PACE_PAUSE_MS * NS_PER_MS * pace->sent / WRITES_MAX;
     }
 }
 
 int64_t state_topics_deadline(const struct name_register *names)
 {
-    return names->is_writer && has_pending_states(names) ? names->states.pace.next_ns
-                                                         : REGISTER_NEVER;
+    if (!names->is_writer || !has_pending_states(names)) {
+        return REGISTER_NEVER;
+    }
+    return MAX(names->states.pace.next_ns, names->states.pause_ns);
 }
 
 void state_topics_hand_over(struct name_register *names)

@@ -575,6 +575,80 @@ TEST(failure_halves_the_batch_and_doubles_the_pause)
     ck_assert(pace_size(&pace, 100) == 100 && !pace_is_stuck(&pace, 200 * NS_PER_S));
 }
 
+CASE("R12: state topics");
+
+enum { CROWD = 2000 };
+
+// Starts the agent again with a larger register, to which CROWD stations report at once.
+static struct name_register *open_crowd(void)
+{
+    static struct register_entry memory[2 * CROWD];
+    struct name_register *names = &agent.stations.names;
+    ck_assert_uint_le(register_size(CROWD), sizeof memory);
+    memset(memory, 0, sizeof memory);
+    open_agent();
+    register_init(names, memory, CROWD, 0, names->ops, NULL);
+    agent.publisher.is_new = true;
+    station_publisher_connect(&agent.publisher, true);
+    run(10);
+    for (int i = 0; i < CROWD; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "s%d", i);
+        station_register_receive(&agent.stations, name,
+                                 &(struct station_message){.state = NAME_ONLINE, .for_s = 600});
+    }
+    return names;
+}
+
+// Runs the publisher each millisecond, and returns the number of state topics that it has written.
+static int count_states(int ms)
+{
+    const int before = agent.states;
+    for (int i = 0; i < ms; i++) {
+        agent.now_ns += NS_PER_MS;
+        agent.stations.now = now();
+        station_publisher_run(&agent.publisher);
+        station_publisher_echo(&agent.publisher, agent.probe_ns);
+    }
+    return agent.states - before;
+}
+
+TEST(states_of_a_crowd_stay_below_1000_a_second_and_delay_no_event)
+{
+    open_crowd();
+    ck_assert_int_le(count_states(500), 400);
+    ck_assert_int_eq(agent.joins, CROWD);
+    ck_assert_int_eq(count_states(1000), 800);
+    count_states(2000);
+    ck_assert_int_eq(agent.states, CROWD);
+}
+
+// Like the writer of the members' states, this loop has no pause of its own.
+static int write_states_for_a_second(struct name_register *names)
+{
+    const int before = agent.states;
+    for (int ms = 0; ms < 1000; ms++, agent.now_ns += NS_PER_MS) {
+        state_topics_settle(names, agent.now_ns);
+        state_topics_write(names, agent.now_ns);
+    }
+    return agent.states - before;
+}
+
+TEST(changes_and_repeats_have_one_limit_and_a_loss_keeps_its_own_rate, .loops = 2)
+{
+    struct name_register *names = open_crowd();
+    count_states(4000);
+    FOR_ENTRIES (entry, names) {
+        register_mark_pending(names, entry, _i == 0 ? PENDING_STATE : PENDING_STATE_REPEAT);
+    }
+    ck_assert_int_eq(write_states_for_a_second(names), 800);
+
+    state_topics_write(names, agent.now_ns);
+    pace_lose(&names->states.pace, agent.now_ns);
+    const int after_loss = write_states_for_a_second(names);
+    ck_assert(after_loss > 60 && after_loss <= 75);
+}
+
 CASE("R13: stuck events");
 
 TEST(refused_events_stop_neither_rows_nor_states)
