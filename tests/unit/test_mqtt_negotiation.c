@@ -160,6 +160,27 @@ TEST(second_connection_doubles_its_timeout_after_each_silence, .first = MQTT_3_1
     }
 }
 
+// Only the first connection can change the version. The second gives it one quick retry to do so,
+// and then reports each failure, which makes it back off.
+TEST(second_connection_awaits_a_fallback_once_after_each_success, .loops = 2)
+{
+    const int reason = _i == 0 ? UNANSWERED : REFUSED_VERSION;
+    struct mqtt_negotiation second;
+    char text[256];
+    mqtt_negotiation_init(&second, 60);
+    for (int outage = 0; outage < 2; outage++) {
+        int quick_retries = 0;
+        for (int attempt = 0; attempt < 10; attempt++) {
+            mqtt_negotiation_follow(&second, &negotiation);
+            mqtt_negotiation_begin(&second, minute_ns);
+            quick_retries += mqtt_negotiation_refused(&second, reason) != NULL;
+        }
+        ck_assert_int_eq(quick_retries, 1);
+        mqtt_negotiation_follow(&second, &negotiation);
+        mqtt_negotiation_accepted(&second, prompt_ns, text, sizeof text);
+    }
+}
+
 TEST(keepalive_of_the_broker_is_adopted_only_if_it_is_shorter)
 {
     ck_assert(!mqtt_negotiation_shorten_keepalive(&negotiation, 0));

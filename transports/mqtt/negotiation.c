@@ -125,11 +125,25 @@ static bool is_about_packet(int reason)
     }
 }
 
+// A second connection cannot change its version. It retries quickly once, because the first may be
+// falling back at the same time, and then fails like a connection that has tried both versions.
+static const char *fall_back_to_3_1_1(struct mqtt_negotiation *negotiation, const char *message)
+{
+    if (!negotiation->is_second) {
+        negotiation->connect_params.version = MQTT_3_1_1;
+        return message;
+    }
+    if (negotiation->has_awaited_fallback) {
+        return NULL;
+    }
+    negotiation->has_awaited_fallback = true;
+    return "";
+}
+
 static const char *change_version(struct mqtt_negotiation *negotiation)
 {
     if (negotiation->connect_params.version == MQTT_5) {
-        negotiation->connect_params.version = MQTT_3_1_1;
-        return "the broker refuses MQTT 5; trying MQTT 3.1.1";
+        return fall_back_to_3_1_1(negotiation, "the broker refuses MQTT 5; trying MQTT 3.1.1");
     }
     negotiation->connect_params.version = MQTT_5;
     return NULL;
@@ -147,8 +161,8 @@ static const char *fall_back_after_silence(struct mqtt_negotiation *negotiation)
     }
     if (connect_params->version == MQTT_5) {
         bool is_new = !negotiation->has_v5_worked && negotiation->unanswered == 1;
-        connect_params->version = MQTT_3_1_1;
-        return is_new ? "the broker does not answer MQTT 5; trying MQTT 3.1.1" : "";
+        const char *message = is_new ? "the broker does not answer MQTT 5; trying MQTT 3.1.1" : "";
+        return fall_back_to_3_1_1(negotiation, message);
     }
     connect_params->version = MQTT_5;
     if (negotiation->unanswered >= SUSPECT_WILL) {
@@ -268,7 +282,7 @@ void mqtt_negotiation_accepted(struct mqtt_negotiation *negotiation, int64_t too
     negotiation->has_v5_worked |= version == MQTT_5;
     negotiation->is_downgraded &= version == MQTT_5;
     negotiation->is_will_logged = has_no_will;
-    negotiation->is_login_refused = false;
+    negotiation->is_login_refused = negotiation->has_awaited_fallback = false;
     negotiation->unanswered = 0;
 }
 

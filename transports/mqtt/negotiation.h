@@ -52,8 +52,9 @@ struct mqtt_negotiation {
     bool is_busy;
     bool has_will_worked; // the last successful connect had a will
     bool wants_no_will;
-    bool is_second;     // each connect takes its version from another connection
-    bool has_v5_worked; // the broker has spoken MQTT 5 during this process's lifetime
+    bool is_second;            // each connect takes its version from another connection
+    bool has_awaited_fallback; // a second connection has used its quick retry
+    bool has_v5_worked;        // the broker has spoken MQTT 5 during this process's lifetime
     // MQTT 5 was given up because of a broker bug, and no MQTT 3.1.1 connect has succeeded yet.
     bool is_downgraded;
     bool is_login_refused;            // a login was refused since the last successful connect
