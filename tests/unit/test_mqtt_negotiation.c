@@ -199,3 +199,35 @@ TEST(missing_mqtt_5_support_is_logged_once)
     mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
     ck_assert_str_eq(text, "");
 }
+
+// A proxy accepts connections and closes them while its broker is down, so the versions alternate,
+// and either may be the first to get a response. In run 0 the outage precedes the first success.
+TEST(outage_behind_a_proxy_is_not_logged_as_a_lack_of_mqtt_5, .loops = 2)
+{
+    struct mqtt_negotiation second;
+    char text[256];
+    if (_i == 1) {
+        accept_promptly();
+    }
+    for (int i = 0; i < 3; i++) {
+        mqtt_negotiation_refused(&negotiation, UNANSWERED);
+    }
+    mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
+    ck_assert_str_eq(text, "connected with MQTT 3.1.1, after several attempts without a response");
+
+    mqtt_negotiation_init(&second, 60);
+    mqtt_negotiation_follow(&second, &negotiation);
+    mqtt_negotiation_accepted(&second, prompt_ns, text, sizeof text);
+    ck_assert_str_eq(text, "");
+}
+
+TEST(refusal_of_mqtt_5_after_an_outage_is_logged)
+{
+    char text[256];
+    for (int i = 0; i < 2; i++) {
+        mqtt_negotiation_refused(&negotiation, UNANSWERED);
+    }
+    mqtt_negotiation_refused(&negotiation, REFUSED_VERSION);
+    mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
+    ck_assert_str_eq(text, "the broker supports MQTT 3.1.1 but not MQTT 5");
+}

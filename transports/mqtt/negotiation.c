@@ -43,6 +43,7 @@ void mqtt_negotiation_follow(struct mqtt_negotiation *negotiation,
 {
     negotiation->is_second = true;
     negotiation->connect_params.version = first->connect_params.version;
+    negotiation->logged_version = first->connect_params.version; // the first connection logs it
     negotiation->connect_params.keepalive_s = first->connect_params.keepalive_s;
     negotiation->refuses_retained |= first->refuses_retained;
     negotiation->v5_requested_ns = INT64_MAX; // the first connection looks for an upgrade
@@ -143,6 +144,7 @@ static const char *fall_back_to_3_1_1(struct mqtt_negotiation *negotiation, cons
 static const char *change_version(struct mqtt_negotiation *negotiation)
 {
     if (negotiation->connect_params.version == MQTT_5) {
+        negotiation->lacks_v5 = true;
         return fall_back_to_3_1_1(negotiation, "the broker refuses MQTT 5; trying MQTT 3.1.1");
     }
     negotiation->connect_params.version = MQTT_5;
@@ -160,9 +162,10 @@ static const char *fall_back_after_silence(struct mqtt_negotiation *negotiation)
         return NULL;
     }
     if (connect_params->version == MQTT_5) {
-        bool is_new = !negotiation->has_v5_worked && negotiation->unanswered == 1;
-        const char *message = is_new ? "the broker does not answer MQTT 5; trying MQTT 3.1.1" : "";
-        return fall_back_to_3_1_1(negotiation, message);
+        // In an outage behind a proxy, the versions alternate, and either may be the first to work.
+        negotiation->lacks_v5 = !negotiation->has_v5_worked && negotiation->unanswered == 1;
+        const char *message = "the broker does not answer MQTT 5; trying MQTT 3.1.1";
+        return fall_back_to_3_1_1(negotiation, negotiation->lacks_v5 ? message : "");
     }
     connect_params->version = MQTT_5;
     if (negotiation->unanswered >= SUSPECT_WILL) {
@@ -260,6 +263,19 @@ bool mqtt_negotiation_restore_will(struct mqtt_negotiation *negotiation)
     return true;
 }
 
+static const char *describe_version(const struct mqtt_negotiation *negotiation)
+{
+    if (negotiation->connect_params.version == MQTT_5) {
+        return "the broker speaks MQTT 5";
+    }
+    if (negotiation->is_busy) {
+        return "the broker is busy, and answered the MQTT 3.1.1 attempt before the MQTT 5 attempt";
+    }
+    return negotiation->lacks_v5
+               ? "the broker supports MQTT 3.1.1 but not MQTT 5"
+               : "connected with MQTT 3.1.1, after several attempts without a response";
+}
+
 void mqtt_negotiation_accepted(struct mqtt_negotiation *negotiation, int64_t took_ns, char *text,
                                size_t size)
 {
@@ -267,11 +283,7 @@ void mqtt_negotiation_accepted(struct mqtt_negotiation *negotiation, int64_t too
     enum mqtt_version version = negotiation->connect_params.version;
     bool has_no_will = negotiation->connect_params.will == MQTT_WILL_NONE;
     const char *version_text =
-        version == negotiation->logged_version ? ""
-        : version == MQTT_5                    ? "the broker speaks MQTT 5"
-        : negotiation->is_busy
-            ? "the broker is busy, and answered the MQTT 3.1.1 attempt before the MQTT 5 attempt"
-            : "the broker supports MQTT 3.1.1 but not MQTT 5";
+        version == negotiation->logged_version ? "" : describe_version(negotiation);
     const char *will =
         has_no_will && !negotiation->is_will_logged
             ? "the broker accepts no will: other nodes detect a crash of this node only by timeout"

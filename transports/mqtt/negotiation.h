@@ -55,6 +55,7 @@ struct mqtt_negotiation {
     bool is_second;            // each connect takes its version from another connection
     bool has_awaited_fallback; // a second connection has used its quick retry
     bool has_v5_worked;        // the broker has spoken MQTT 5 during this process's lifetime
+    bool lacks_v5;             // the last fallback to MQTT 3.1.1 had a cause other than an outage
     // MQTT 5 was given up because of a broker bug, and no MQTT 3.1.1 connect has succeeded yet.
     bool is_downgraded;
     bool is_login_refused;            // a login was refused since the last successful connect
