@@ -9,7 +9,7 @@ import subprocess
 from cases import case
 from clock import check, now, wait_until
 from ctl import ACTORCTL, ask, ctl, start_agent
-from one_line import START, Job
+from one_line import START, WORKER, Job
 from world import DEFAULTS, STEADY, World
 
 
@@ -60,6 +60,59 @@ def line_without_its_program_is_not_ok(world: World) -> None:
     program.chmod(0o644)
     await_check(world, standby, 1, "Permission denied", 25)
     check(standby.said(r"degraded \(host-unable\)"), standby.log)
+
+
+def install_worker(job, program):
+    script = f'#!/bin/sh\nset -- "{job.lock}" 0\n{WORKER}\n'
+    subprocess.run(["install", "/dev/stdin", program], input=script.encode(), check=True)
+
+
+def start_deployed_pair(world):
+    """Returns the job, its leader, its standby, and the standby's program."""
+    job, program = Job(world), world.dir / "program"
+    leader = job.start("--restart")
+    job.await_start()
+    install_worker(job, program)
+    standby = job.line([program], "--restart")
+    job.await_standby(leader)
+    return job, leader, standby, program
+
+
+@case(seconds=60, timing=DEFAULTS, slack=0.02)
+def line_without_its_program_is_no_standby(world: World) -> None:
+    """The leader neither counts such a host nor moves the job there, until just after the installation."""
+    job, leader, standby, program = start_deployed_pair(world)
+    program.unlink()
+    await_check(world, leader, 1, "its program cannot be started: No such file", 40)
+    check(ctl(leader, "move").returncode != 0 and not leader.times("stopping"), leader.log)
+
+    third = job.start("--restart")
+    job.await_standby(leader)
+    wait_until(now() + 5)
+    check("cannot take over" not in ctl(standby, "check").stdout, "the verdict names the program twice")
+    third.terminate()
+    third.expect(0)
+
+    install_worker(job, program)
+    wait_until(now() + 1.5)
+    moved = now()
+    check(ctl(leader, "move").returncode == 0, leader.log)
+    check(job.await_start(after=moved)[1] is standby, "the job has not moved")
+
+
+@case(seconds=70, timing=DEFAULTS, slack=0.02)
+def line_ignores_a_short_absence_of_its_program(world: World) -> None:
+    """Deployments that remove the program for 4 s change no verdict, at whatever time the line looks."""
+    job, leader, standby, program = start_deployed_pair(world)
+    marks = {line: len(line.log) for line in (leader, standby)}
+    for _ in range(4):
+        program.unlink()
+        wait_until(now() + 4)
+        check("1 standby can" in ctl(leader, "check").stdout, "the absence was announced")
+        install_worker(job, program)
+        wait_until(now() + 9)
+    for line, mark in marks.items():
+        check(not any("degraded" in text for text in line.log[mark:]), line.log)
 
 
 @case(seconds=90, timing=DEFAULTS, slack=0.02)

@@ -101,9 +101,10 @@ struct agent {
     struct verdict_layer *verdict_layer; // NULL: this build has no service failover
     struct incidents *incidents;
     struct shard_holder *shard_holder;
-    int closing_members;       // Raft members that are still closing, and still lock their stores
-    bool joins_later;          // a reload is waiting until `closing_members` is 0
-    bool has_finished_command; // a runner has reported that its command ended with status 0
+    int closing_members;        // Raft members that are still closing, and still lock their stores
+    bool joins_later;           // a reload is waiting until `closing_members` is 0
+    bool has_finished_command;  // a runner has reported that its command ended with status 0
+    const char *program_defect; // why the job's program cannot be started; static, or NULL
     struct actor_link *link;
     char *about;                           // this node's last announcement; NULL: none
     struct events_link *events_link;       // the connection for --events-to; NULL: none
@@ -167,7 +168,8 @@ struct module {
     void (*enabling)(void *self, struct agent_group *group);
     // Called before this node is disabled for a further reason, which ends its role.
     void (*disabling)(void *self, struct agent_group *group, enum disable_reason reason);
-    // Called when this node has been disabled or enabled, or its health has changed.
+    // Called when this node has been disabled or enabled, or its health or `program_defect` has
+    // changed.
     void (*fitness_changed)(void *self, struct agent_group *group);
     // Called before this leader hands over on request, and again with false if that is refused.
     void (*handing_over)(void *self, struct agent_group *group, bool is_requested);

@@ -2,10 +2,10 @@
 #include "job_program.h"
 
 #include "base/os/background.h"
-#include "base/os/clock.h"
 #include "base/os/path.h"
+#include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
-#include "daemon/verdict/rules/verdict.h"
+#include "daemon/verdict/monitor.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -14,8 +14,9 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <uv.h>
 
-#define LOOK_INTERVAL_NS (10 * NS_PER_S)
+enum { LOOK_INTERVAL_MS = 10000, LOOK_AGAIN_MS = 1000 };
 
 enum { NOT_EXECUTABLE = 126, NOT_FOUND = 127 };
 
@@ -92,12 +93,14 @@ int job_check_program(const struct settings *settings)
 }
 
 // --- The verdict ---------------------------------------------------------------------------------
-// Under --restart, a line stays although its program is missing. The verdict reports that. The line
-// remains a candidate, so that the group notices and reports a program that is missing everywhere.
+// Under --restart, a line stays although its program is missing. The verdict reports that, and the
+// line announces that it is not ready. It remains the last resort, so that the group notices and
+// reports a program that is missing everywhere.
 
 struct program_watch {
+    struct agent *agent;
     struct background *look; // NULL: none is running
-    int64_t due_ns;
+    uv_timer_t timer;
     struct finding found;
 };
 
@@ -113,31 +116,47 @@ static void run_look(void *data)
     look->found = inspect_program(look->name);
 }
 
+static void start_look(uv_timer_t *timer);
+
 static void end_look(void *data)
 {
     const struct look *look = data;
-    look->watch->look = NULL;
-    look->watch->found = look->found;
+    struct program_watch *watch = look->watch;
+    const char *cause = cause_of(look->found);
+    watch->look = NULL;
+    watch->found = look->found;
+    if (cause != NULL) {
+        uv_timer_start(&watch->timer, start_look, LOOK_AGAIN_MS, LOOK_INTERVAL_MS);
+    }
+
+    struct agent_group *group = agent_next_group(watch->agent, NULL);
+    if (group == NULL) {
+        return;
+    }
+
+    // A deployment may remove the program for a moment, so the announcement waits for the verdict.
+    const char *defect = monitor_has_cause(group, CAUSE_HOST_UNABLE) ? cause : NULL;
+    if (defect != watch->agent->program_defect) {
+        watch->agent->program_defect = defect;
+        CALL_MODULES(watch->agent, fitness_changed, group);
+    }
 }
 
-static void start_look(struct program_watch *watch, const struct agent *agent)
+static void start_look(uv_timer_t *timer)
 {
     static const struct background_ops ops = {.run = run_look, .done = end_look, .free = free};
-    struct look *look = calloc(1, sizeof *look);
-    watch->due_ns = clock_boottime_ns() + LOOK_INTERVAL_NS;
+    struct program_watch *watch = timer->data;
+    struct look *look = watch->look == NULL ? calloc(1, sizeof *look) : NULL;
     if (look != NULL) {
         look->watch = watch;
-        snprintf(look->name, sizeof look->name, "%s", agent->settings->command[0]);
-        watch->look = background_start(actor_link_loop(agent->link), &ops, look);
+        snprintf(look->name, sizeof look->name, "%s", watch->agent->settings->command[0]);
+        watch->look = background_start(timer->loop, &ops, look);
     }
 }
 
 static void add_causes(void *self, const struct agent_group *group, struct causes *causes)
 {
-    struct program_watch *watch = self;
-    if (watch->look == NULL && clock_boottime_ns() >= watch->due_ns) {
-        start_look(watch, group->agent);
-    }
+    const struct program_watch *watch = self;
     if (cause_of(watch->found) != NULL) {
         causes_add(causes, CAUSE_HOST_UNABLE, "this host cannot start %s: %s",
                    group->agent->settings->command[0], cause_of(watch->found));
@@ -148,7 +167,10 @@ static enum status open_watch(struct agent *agent, void **self)
 {
     static struct program_watch watch;
     if (agent->settings->restarts_job) {
-        *self = &watch;
+        watch.agent = agent;
+        uv_timer_init(actor_link_loop(agent->link), &watch.timer);
+        *self = watch.timer.data = &watch;
+        uv_timer_start(&watch.timer, start_look, 0, LOOK_INTERVAL_MS);
     }
     return STATUS_OK;
 }
@@ -157,7 +179,7 @@ static void stop(void *self)
 {
     struct program_watch *watch = self;
     background_cancel(watch->look);
-    *watch = (struct program_watch){.due_ns = INT64_MAX};
+    uv_close((uv_handle_t *)&watch->timer, NULL);
 }
 
 const struct module job_program_module = {

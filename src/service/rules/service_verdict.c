@@ -220,6 +220,9 @@ static void assess_own_host(const struct service_facts *service, struct causes *
     if (self->is_unready || self->is_observer) {
         return; // another cause or a setting explains it
     }
+    if (self->condition.unready[0] != '\0' && causes->sentences[CAUSE_HOST_UNABLE][0] != '\0') {
+        return; // a line has named its missing program already
+    }
     const struct fitness fitness = judge(service, 0, DUTY_TAKE_OVER);
     if (!fitness.is_able && verdict_count_standbys(service->group) > 0) {
         causes_add(causes, CAUSE_HOST_UNABLE, "this host cannot take over: %s", fitness.reason);

@@ -141,6 +141,10 @@ static struct condition condition_of(const struct agent_group *group)
     if (condition.tests != 0 && condition.tests == state->stale_tests && !group->is_steady) {
         snprintf(condition.unready, sizeof condition.unready, "it is being tested");
     }
+    if (group->agent->program_defect != NULL) {
+        snprintf(condition.unready, sizeof condition.unready, "its program cannot be started: %s",
+                 group->agent->program_defect);
+    }
     // A node that is configured as disabled, and has no service, only listens.
     if (group->settings->is_disabled && !context.is_declared &&
         context.placement->self->runners == 0) {
