@@ -52,3 +52,24 @@ def undelivered_is_unknown_with_mqtt_3(world: World) -> None:
     world.await_event("steady", 15)
     done = ctl(node, "notify", "--test")
     check(done.returncode == 0 and done.stdout.startswith("topic: sent, but"), done)
+
+
+@case(seconds=40, timing=STEADY)
+def undelivered_is_logged_again_only_by_a_candidate(world: World) -> None:
+    """An agent that never leads delivers the incidents from its file, but does not log them as new."""
+    broker = world.start_broker()
+    for name, *options in ("a", "--never"), ("b",):
+        node = stored(world, name, *options, "--on", "alert=true")
+        world.await_event("link-up", 10, node=node)
+        broker.kill()
+        world.wait("the incident", 30, lambda node=node: node.said("incident: . found"))
+        node.terminate()
+        node.wait(10)
+
+        got = world.dir / f"{name}.got"
+        node = stored(world, name, *options, "--on", f"incident=touch {got}")
+        world.wait("the delivery", 30, got.exists)
+        check(bool(node.said("incident: . found")) == (name == "b"), node.log)
+        node.terminate()
+        node.wait(10)
+        broker.start()

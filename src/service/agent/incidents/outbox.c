@@ -3,6 +3,7 @@
 
 #include "base/format/exact_json.h"
 #include "base/os/clock.h"
+#include "daemon/agent/agent.h"
 #include "daemon/agent/events_link.h"
 #include "daemon/base/log.h"
 #include "daemon/hooks/hook_event.h"
@@ -143,6 +144,11 @@ void outbox_enqueue(struct outbox *outbox, struct incident *entry)
         if (entry->cause == INCIDENT_TEST) {
             notifier_hurry(&to->notifier);
         }
+    }
+
+    // A group without a leader may never mark an entry as sent, so each start would repeat it.
+    if (entry->learned_ns == 0 && agent_group_never_leads(group)) {
+        return;
     }
     json_t *event = event_of(group, entry);
     const char *summary = json_string_value(json_object_get(event, "summary"));

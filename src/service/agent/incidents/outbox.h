@@ -18,7 +18,8 @@ struct outbox {
 // Follows the group's settings; an unchanged hook keeps its progress. False: out of memory.
 bool outbox_configure(struct outbox *outbox);
 
-// Logs an entry and queues it, unless it is queued or sent.
+// Logs an entry and queues it, unless it is queued or sent. An agent that never leads only queues
+// the entries from its file.
 void outbox_enqueue(struct outbox *outbox, struct incident *entry);
 
 // Continues the deliveries. Returns when to call again, or INT64_MAX.
