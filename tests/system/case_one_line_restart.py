@@ -318,6 +318,34 @@ def line_alarm_says_whether_the_command_runs(world: World) -> None:
     check(short.await_text(1, 90).endswith(". a does not run the command meanwhile."), short.texts())
 
 
+@case(seconds=120, timing=DEFAULTS, slack=0.05)
+def line_says_after_an_alarm_where_the_command_runs(world: World) -> None:
+    """The next message names the command's host, but no leader that only watches. Later messages name none."""
+    options, sick = ("--hold", "--alert-wait", "3", "--alert-interval", "40"), world.dir / "sick"
+    sound, idle = Site(world, "a", *options), Site(world, "b", *options, "--health", f"test ! -e {sick}")
+    cut_off = Site(world, "c", *options)
+    idle.job.await_start(30)
+    watcher = world.node("w", groups=(idle.job.group,))
+    sound.expect_quiet(15)
+    cut_off.phone.status = 503
+    world.broker.kill()
+    sick.touch()
+    for site in sound, idle:
+        site.await_text(1, 30)
+    world.wait("the refused alarm", 10, lambda: cut_off.phone.refused)
+    world.broker.start()
+    check(sound.await_text(2, 60) == "nobody is missing. The command runs on a.", sound.texts())
+    check("command" not in idle.await_text(2, 60), idle.texts())
+    check(world.events("steady", node=watcher), "the watcher does not lead")
+    cut_off.phone.status = 200
+    check(cut_off.await_text(1, 120).endswith(" s. The command runs on c."), cut_off.texts())
+
+    guest = world.node("g", groups=(sound.job.group,))
+    sound.expect_quiet(10, 2)
+    guest.kill()
+    check("command" not in sound.await_text(3, 90), sound.texts())
+
+
 @case(seconds=20, timing=DEFAULTS)
 def line_test_fails_for_a_url_without_scheme(world: World) -> None:
     """The shell would end the manual's URL at its &, and report success. The log names only the host."""

@@ -351,6 +351,18 @@ TEST(alert_about_hosts_recalls_a_failing_command)
                      "g: 1 of 2 is missing. The command was last reported as failing. New: p1.");
 }
 
+TEST(running_command_is_named_except_in_a_test_or_beside_its_failure)
+{
+    add(2, "p", NAME_ONLINE, NULL);
+    request.command_host = "p1";
+    ck_assert_str_eq(text(), "g: all 2 are there. The command runs on p1.");
+    request.is_command_failing = true;
+    ck_assert_ptr_null(strstr(text(), "runs on"));
+    request.is_command_failing = false;
+    request.test = "";
+    ck_assert_ptr_null(strstr(text(), "runs on"));
+}
+
 TEST(alarm_about_the_broker_says_that_the_command_does_not_run)
 {
     request.blindness = "no link";

@@ -138,6 +138,8 @@ static void write_headline(struct survey *survey)
     // Otherwise "all are there" would read as an all-clear.
     if (request->is_command_failing) {
         alert_text_add(text, " The command was last reported as failing.");
+    } else if (request->command_host != NULL && alert_shows_changes(request)) {
+        alert_text_add(text, " The command runs on %s.", alert_word(request->command_host).text);
     }
 }
 

@@ -18,6 +18,7 @@ struct alert_request {
     struct alert_word server, failure; // which it cannot hear, and the error; both may be empty
     const char *test;                  // the operator's text, which may be empty; NULL: no test
     int64_t unreported_blind_ns;       // see struct alert_sender
+    const char *command_host; // where the command runs after an alarm about the link, or NULL
     bool has_broker;
     bool lacks_stations;     // the last message came from an agent that follows them
     bool is_command_failing; // the group's last message on its command says that it keeps failing

@@ -13,7 +13,7 @@
 #include "daemon/hooks/hook_event.h"
 #include "daemon/hooks/notifier.h"
 #include "daemon/register/register_query.h"
-#include "daemon/verdict/rules/verdict.h"
+#include "daemon/verdict/monitor.h"
 
 #include "asyncactor/voting.h"
 
@@ -192,6 +192,11 @@ static char *compose(const struct receiver *to, const struct alert_times *times,
         request.is_command_barred = is_command_barred(group);
     } else {
         CALL_MODULES(group->agent, recall_command, group, &request.is_command_failing);
+        // AL7: the alarm may have said that this line does not run the command.
+        const bool follows_alarm = to->sender.has_sent_blind || to->sender.has_failed_blind;
+        if (follows_alarm && group->agent->settings->command != NULL) {
+            request.command_host = monitor_service_host(group);
+        }
     }
     int64_t time_ns = test != NULL ? times->now_ns : to->sender.last.time_ns;
     uint64_t id = murmur_mix((uint64_t)time_ns) + missing->hash;

@@ -164,6 +164,16 @@ static json_t *hosts_json(const struct agent_group *group, const struct facts *f
     return hosts;
 }
 
+const char *monitor_service_host(const struct agent_group *group)
+{
+    struct monitor *monitor = group->agent->monitor;
+    if (watched_of(group) == NULL) {
+        return NULL;
+    }
+    facts_collect(&monitor->collected, group, &watched_of(group)->past, &monitor->findings);
+    return monitor->collected.facts.is_service_up ? monitor->collected.facts.leader : NULL;
+}
+
 void monitor_describe(const struct agent_group *group, json_t *state)
 {
     struct monitor *monitor = group->agent->monitor;

@@ -22,6 +22,9 @@ const char *monitor_summary(const struct agent_group *group);
 // Returns a new object with `state`, `summary` and `causes`.
 struct json_t *monitor_verdict_json(const struct agent_group *group);
 
+// Returns the host on which the service is known to be up at this moment, or NULL.
+const char *monitor_service_host(const struct agent_group *group);
+
 // Adds `verdict`, `service` and `hosts` to the group's state in the API.
 void monitor_describe(const struct agent_group *group, struct json_t *state);
 

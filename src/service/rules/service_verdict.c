@@ -461,8 +461,8 @@ void service_verdict_apply(struct service_facts *service, struct facts *group)
     group->judge = judge;
     group->judge_context = service;
     group->has_service = service->runners > 0;
-    bool is_up = service->status.phase == SERVICE_UP && service->status.reason == SERVICE_NO_REASON;
-    group->leadership = is_up ? "the service runs on" : "the service is not up yet on";
+    group->is_service_up =
+        service->status.phase == SERVICE_UP && service->status.reason == SERVICE_NO_REASON;
     if (verdict_knows_members(group)) {
         assess_resources(service, &group->reported);
         assess_watchdogs(service, &group->reported);

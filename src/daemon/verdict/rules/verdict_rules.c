@@ -273,8 +273,10 @@ void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
         return;
     }
     int able = verdict_count_standbys(facts);
-    sentence_add(sentence, "", "%s %s",
-                 facts->has_service ? facts->leadership : "the steady leader is", facts->leader);
+    const char *service =
+        facts->is_service_up ? "the service runs on" : "the service is not up yet on";
+    sentence_add(sentence, "", "%s %s", facts->has_service ? service : "the steady leader is",
+                 facts->leader);
     if (facts->reported.sentences[CAUSE_VOTING_REDUCED][0] != '\0') {
         sentence_add(sentence, "; ", "the voters lack full redundancy at the moment");
     } else if (able > 0) {

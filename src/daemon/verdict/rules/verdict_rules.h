@@ -41,7 +41,7 @@ struct facts {
     struct causes reported;         // causes that other parts have found, and that need no rule
     // Set by the layer of service failover:
     bool has_service;
-    const char *leadership; // the summary's words before the leader's name
+    bool is_service_up; // it is known to run on the leader, and is not starting
     // Replaces member_fitness() for the member at that index.
     struct fitness (*judge)(const void *context, int member, enum duty duty);
     const void *judge_context;
