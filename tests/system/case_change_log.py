@@ -46,11 +46,11 @@ def log_of_a_standby_without_its_link(world: World) -> None:
 
 @case(seconds=90, timing=DEFAULTS, slack=0.02)
 def log_of_a_group_without_candidates(world: World) -> None:
-    """While no member may lead there is no member list, and no member blames the transport for that."""
+    """While no member may lead there is no member list. `never` does not warn, and none blames the transport."""
     world.start_broker()
     nodes = [world.node("a", "--profile", "minimal"), world.node("b", "--never"), world.node("c", "--disabled")]
     wait_until(now() + 90)
-    check(nodes[1].said("no member is eligible"), nodes[1].log)
+    check(nodes[1].said("info: .*no member is eligible") and not nodes[1].said("warning: .*eligible"), nodes[1].log)
     check(not any(node.said("check that the transport") for node in nodes), [node.log for node in nodes])
 
 

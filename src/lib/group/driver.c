@@ -32,7 +32,7 @@ void driver_count_drop(struct actor *actor, enum drop reason, uint64_t count)
 static bool may_need_index(const struct actor *actor)
 {
     if (actor->link->config.is_agent) {
-        return !actor->link->config.is_minimal;
+        return !actor->link->config.is_minimal && !actor->requests.preference.never;
     }
     return (actor->requests.reviewed & ACTOR_ROLE_INDEX) != 0;
 }
@@ -41,7 +41,7 @@ static bool may_need_index(const struct actor *actor)
 // missing acknowledgements get debug level, so that an outage causes only one warning.
 static enum actor_log_level level_of(struct actor *actor, enum note note)
 {
-    // A group of programs that only watch lacks indexes by design.
+    // A group whose members only watch or take turns lacks indexes by design.
     if (note == NOTE_VIEW_NO_CANDIDATE && !may_need_index(actor)) {
         return ACTOR_LOG_INFO;
     }
