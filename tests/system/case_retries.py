@@ -92,6 +92,7 @@ def retries_slow_down_unless_a_service_waits(world: World) -> None:
     serving = world.node("b", "--profile", "metered", "--on", "unsteady=true", url=prompt.url)
     world.wait("long delay", 60, slow.is_quiet)
     check(not prompt.is_quiet(), "the host with work has slowed down")
+    check(idle.said(r"\(disconnected\).* -> .*`actorctl reload`"), f"the remedy lacks the reload: {idle.log}")
     broker.start()
     ctl(idle, "reload")
     for node in idle, serving:

@@ -23,7 +23,8 @@
 static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_DISCONNECTED] =
         {"disconnected", LEVEL_FAILED, false,
-         "check the network, the server and the login; the agent reconnects by itself"},
+         "check the network, the server and the login; the agent reconnects by itself, and on "
+         "MQTT `actorctl reload` makes it try at once"},
     [CAUSE_WAITING_FOR_ALL] =
         {"waiting-for-all", LEVEL_FAILED, false,
          "start or repair that host; if its data are lost, run `actorctl start --force` here"},
