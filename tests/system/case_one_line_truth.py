@@ -225,3 +225,20 @@ def line_explains_a_failing_health_check(world: World) -> None:
     """A user who probes the command itself learns why it does not start."""
     line = Job(world).start("--health", "false")
     world.await_word(line, "warning: .*the command starts only after the check passes")
+
+
+@case(seconds=10, timing=DEFAULTS)
+def line_says_that_the_watchdog_omits_the_command(world: World) -> None:
+    """Only a line with a watchdog logs that, and once. Its command keeps systemd's variables."""
+    manager = f"NOTIFY_SOCKET={world.dir}/notify"
+    watchdog = ["env", manager, "WATCHDOG_USEC=10000000"]
+    command = ["printenv", "NOTIFY_SOCKET", "WATCHDOG_USEC"]
+    watched = Job(world).line(command, prefix=watchdog)
+    plain = Job(world).line(["true"], prefix=["env", manager])
+    agent = world.node("a", prefix=watchdog)
+    for line in watched, plain:
+        line.expect(0, START)
+    notice = "notice: systemd's watchdog covers actord, and not the command"
+    counts = [sum(notice in text for text in node.log) for node in (watched, plain, agent)]
+    check(counts == [1, 0, 0], counts)
+    check(watched.output.read_text().split() == [f"{world.dir}/notify", "10000000"], watched.output.read_text())

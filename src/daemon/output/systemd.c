@@ -118,6 +118,12 @@ static enum status open_service(struct agent *agent, void **self)
         notify_watchdog(&service->watchdog);
         uv_timer_start(&service->watchdog, notify_watchdog, watchdog_ms / 3, watchdog_ms / 3);
     }
+    if (watchdog_ms > 0 && agent->settings->command != NULL &&
+        agent->settings->log_level >= ACTOR_LOG_NOTICE) {
+        log_line(NULL, ACTOR_LOG_NOTICE,
+                 "systemd's watchdog covers actord, and not the command; "
+                 "a declared service keeps its own (doc/failover/services.md)");
+    }
     *self = service;
     return STATUS_OK;
 }
