@@ -77,8 +77,8 @@ TEST(failover_is_explained_step_by_step)
                      "1: gw-01 has the turn -> this node follows\n"
                      "2: gw-01 lost its connection -> its turn is free\n"
                      "2: this node is next in the election order -> it sends a beacon, and "
-                     "leads unless a node with priority sends one within 1.5 s\n"
-                     "4: this node has the turn -> it leads for the next 8.0 s\n");
+                     "has the turn unless a node with priority sends one within 1.5 s\n"
+                     "4: this node has the turn -> it holds it for the next 8.0 s\n");
 }
 
 // Node a has the turn, and `who` leaves. When a's turn becomes free depends on the reason and on
@@ -150,5 +150,23 @@ TEST(note_yields_a_fact_and_a_decision_or_no_entry)
             1, &(struct effect){.type = EFFECT_NOTE, .noted = {(enum note)note, name_of("gw-01")}});
         ck_assert_msg(*read_log() == '\0' || strstr(log_text, " -> ") != NULL, "%s", log_text);
         ck_assert_ptr_null(strchr(log_text, '?'));
+    }
+}
+
+// To a user, "the leader" is the steady leader (rules L and U), and shards are another feature.
+TEST(notes_call_the_turn_holder_and_the_index_by_their_names)
+{
+    for (int note = 0; note <= NOTE_VIEW_NO_CANDIDATE; note++) {
+        const char *text = note_text((enum note)note);
+        if (text[0] == 'L' || text[0] == 'U') {
+            continue;
+        }
+        ck_assert_msg(strstr(text, "leader") == NULL && strstr(text, "shard") == NULL, "%s", text);
+
+        set_up();
+        record_effect(
+            1, &(struct effect){.type = EFFECT_NOTE, .noted = {(enum note)note, name_of("gw-01")}});
+        ck_assert_msg(strstr(read_log(), "the leader") == NULL, "%s", log_text);
+        ck_assert_msg(strstr(log_text, "leads") == NULL, "%s", log_text);
     }
 }

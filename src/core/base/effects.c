@@ -108,19 +108,19 @@ void emit_witness(struct effects *fx, enum witness_action action)
 
 // NOLINTBEGIN(bugprone-suspicious-missing-comma): long texts are split into adjacent literals
 static const char *const note_texts[] = {
-    [NOTE_JOIN_LISTEN] = "J1: link is up; listening for the current leader",
-    [NOTE_JOIN_FIRST] = "J1: no beacon received from a leader; starting the first turn",
-    [NOTE_JOIN_RING] = "J1: found a leader; adopting its rotation order",
-    [NOTE_DUPLICATE] = "F4: duplicate of the leader's beacon; only restarting the timers",
-    [NOTE_REPEAT_TURN] = "F4: the leader takes another turn; still following it",
-    [NOTE_NEXT_TURN] = "F1: the next turn begins; following the new leader",
+    [NOTE_JOIN_LISTEN] = "J1: link is up; listening for the turn holder",
+    [NOTE_JOIN_FIRST] = "J1: no beacon received; starting the first turn",
+    [NOTE_JOIN_RING] = "J1: found a turn holder; adopting its rotation order",
+    [NOTE_DUPLICATE] = "F4: duplicate of the turn holder's beacon; only restarting the timers",
+    [NOTE_REPEAT_TURN] = "F4: the turn holder takes another turn; still following it",
+    [NOTE_NEXT_TURN] = "F1: the next turn begins; following the new turn holder",
     [NOTE_ON_SCHEDULE] =
-        "Y1: the next leader is on schedule; following it, but finishing this node's own turn",
+        "Y1: the next turn holder is on schedule; following it, but finishing this node's own turn",
     [NOTE_MERGE] = "F3: beacon from another partition; following its sender",
     [NOTE_COLLISION_WON] =
-        "F2: two beacons collided and the earlier one wins; keeping the current leader",
+        "F2: two beacons collided and the earlier one wins; keeping the turn holder",
     [NOTE_COLLISION_LOST] = "F2: two beacons collided and the later one wins; following its sender",
-    [NOTE_NO_VALUE] = "F1: ignoring an out-of-order beacon from a node that cannot lead",
+    [NOTE_NO_VALUE] = "F1: ignoring an out-of-order beacon from a node that cannot take a turn",
     [NOTE_SEND_ONLY] =
         "F6: a peer does not receive this node's messages; marking it as send-only (deaf)",
     [NOTE_STILL_SEND_ONLY] = "F6: ignoring a beacon from a send-only peer",
@@ -137,16 +137,16 @@ static const char *const note_texts[] = {
     [NOTE_OLD_RELEASE] =
         ("O1: a member runs release 0.2.0 or older, which is not supported, so two "
          "nodes may lead at once; upgrade or stop that member"),
-    [NOTE_NO_ACK] = "J3: no acknowledgement from the link; skipping this turn as leader",
+    [NOTE_NO_ACK] = "J3: no acknowledgement from the link; skipping this turn",
     [NOTE_VIEW_NEW] = "S1: received a new member list; adopting it",
     [NOTE_VIEW_SEND_ONLY] = "F6: ignoring a member list from a send-only peer",
-    [NOTE_VIEW_MISSED] = ("S2: no member list received from the turn leader, so this node has no "
-                          "shard index; check that the transport delivers the channel GROUP/@"),
+    [NOTE_VIEW_MISSED] = ("S2: no member list received from the turn holder, so this node has no "
+                          "index; check that the transport delivers the channel GROUP/@"),
     [NOTE_VIEW_LOWER] = "S1: received an outdated member list; keeping the current list and giving "
-                        "up the shard index",
+                        "up the index",
     [NOTE_VIEW_TOO_LONG] =
         ("S1: the member list exceeds the limit of 512 members or one packet, so there are no "
-         "shard indexes; split the group or shorten the node names"),
+         "indexes; split the group or shorten the node names"),
     [NOTE_VIEW_NO_CANDIDATE] =
         "S3: no member is eligible for index 1; not publishing a member list",
 #if CORE_HAS_LEASE

@@ -54,7 +54,7 @@ static void step(struct bloc *bloc)
         if (leader != NULL) {
             log_failure_warn(&bloc->failure,
                              "bloc: the coordinator %s is not publishing client sessions, so "
-                             "clients get no shard indexes; set --bloc on all nodes of the group",
+                             "clients get no indexes; set --bloc on all nodes of the group",
                              leader);
         }
         arm_timer(bloc);
@@ -90,7 +90,7 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     if (!sessions_receive(bloc->sessions, clock_boottime_ns(), sender, payload, len)) {
         log_failure_warn(&bloc->failure,
                          "bloc: %s has a different --bloc-timeout or --bloc-settle, so clients get "
-                         "no shard indexes; use the same values on all nodes",
+                         "no indexes; use the same values on all nodes",
                          sender);
     }
     arm_timer(bloc);
@@ -188,7 +188,7 @@ static void set_gap(struct bloc *bloc, int64_t gap_ns)
     if (!sessions_set_gap(bloc->sessions, gap_ns)) {
         log_failure_warn(&bloc->failure,
                          "bloc: --bloc-settle is too short for the group's gap, now %.2f s, so "
-                         "clients get no shard indexes; increase --bloc-settle",
+                         "clients get no indexes; increase --bloc-settle",
                          (double)gap_ns / 1e9);
     }
 }

@@ -140,22 +140,23 @@ static void record_event(const struct recording *recording, const struct event *
 {
     switch (event->type) {
     case EVENT_TAG:
-        add_entry(recording, EXPLAIN_TURN, "this node has the turn -> it leads for the next %s s",
+        add_entry(recording, EXPLAIN_TURN,
+                  "this node has the turn -> it holds it for the next %s s",
                   seconds_until(recording, event->until_ns).text);
         break;
     case EVENT_RENEW:
         add_entry(recording, EXPLAIN_TURN,
-                  "this node also has the next turn -> it leads for another %s s",
+                  "this node also has the next turn -> it holds it for another %s s",
                   seconds_until(recording, event->until_ns).text);
         break;
     case EVENT_UNTAG:
-        add_entry(recording, EXPLAIN_TURN, "%s -> this node no longer leads",
+        add_entry(recording, EXPLAIN_TURN, "%s -> this node no longer has the turn",
                   untag_cause(event->reason));
         break;
     case EVENT_DETAG:
         add_entry(
             recording, EXPLAIN_TURN,
-            "%.*s sent a beacon at the same time and has priority -> this node no longer leads",
+            "%.*s sent a beacon at the same time and has priority -> this node loses the turn",
             NAME(event->who));
         break;
     case EVENT_PING:
@@ -218,22 +219,23 @@ static const struct {
                           "the link is up -> this node listens before it sends"},
     [NOTE_JOIN_FIRST] = {EXPLAIN_LINK, false,
                          "no beacon was received -> this node starts the first turn"},
-    [NOTE_JOIN_RING] = {EXPLAIN_LINK, true, "already leads -> this node joins the election order"},
+    [NOTE_JOIN_RING] = {EXPLAIN_LINK, true,
+                        "already has the turn -> this node joins the election order"},
     [NOTE_MERGE] = {EXPLAIN_TURN, true,
-                    "led a partition that is now reachable -> this node follows"},
+                    "had the turn in a partition that is now reachable -> this node follows"},
     [NOTE_COLLISION_WON] =
         {EXPLAIN_TURN, true,
-         "sent a beacon at the same time as the leader, which has priority -> the leader "
-         "stays"},
+         "sent a beacon at the same time as the turn holder, which has priority -> the turn "
+         "stays there"},
     [NOTE_COLLISION_LOST] =
         {EXPLAIN_TURN, true,
-         "sent a beacon at the same time as the leader and has priority -> it takes the turn"},
+         "sent a beacon at the same time as the turn holder and has priority -> it takes the turn"},
     [NOTE_HIST_ADOPTED] = {EXPLAIN_TURN, false,
                            "this node learned of a turn whose beacon it missed -> it follows"},
     [NOTE_SUSPENDED] = {EXPLAIN_TURN, false,
                         "this node was suspended or stalled -> it sends nothing for one gap"},
     [NOTE_NO_ACK] = {EXPLAIN_TURN, false,
-                     "the link sends no acknowledgements -> this node cannot lead"},
+                     "the link sends no acknowledgements -> this node skips its turn"},
     [NOTE_SEND_ONLY] = {EXPLAIN_MEMBERS, true,
                         "does not react to this node's packets -> it is send-only (deaf)"},
     [NOTE_PARAMS_LOCKED] = {EXPLAIN_TURN, false,
@@ -242,7 +244,7 @@ static const struct {
     [NOTE_OLD_RELEASE] = {EXPLAIN_MEMBERS, true,
                           "runs release 0.2.0 or older -> two nodes may lead at once"},
     [NOTE_VIEW_MISSED] = {EXPLAIN_INDEX, true,
-                          "leads, but its member list does not arrive -> no index"},
+                          "has the turn, but its member list does not arrive -> no index"},
     [NOTE_VIEW_TOO_LONG] = {EXPLAIN_INDEX, false,
                             "the member list does not fit into a packet -> no index"},
     [NOTE_VIEW_NO_CANDIDATE] =
@@ -303,10 +305,11 @@ void explain_record(struct explain_log *history, struct explain_time at,
         record_note(&recording, effect->noted.note, effect->noted.who);
     } else if (effect->type == EFFECT_SEND && effect->send.type == MESSAGE_PING) {
         history->leader[0] = '\0';
-        add_entry(&recording, EXPLAIN_TURN,
-                  "this node is next in the election order -> it sends a beacon, and leads unless "
-                  "a node with priority sends one within %s s",
-                  decimal_short((double)gap_ns / 1e9, 3).text);
+        add_entry(
+            &recording, EXPLAIN_TURN,
+            "this node is next in the election order -> it sends a beacon, and has the turn unless "
+            "a node with priority sends one within %s s",
+            decimal_short((double)gap_ns / 1e9, 3).text);
     }
 }
 

@@ -125,12 +125,12 @@ int packet_check(const struct actor_link *link, const char *group, struct value 
     }
     size_t len = packet_encode(link, &beacon, packet);
     if (len > max) {
-        snprintf(error_text, error_size,
-                 "a leader announcement of %zu bytes would not fit (name: %zu, value: %zu, last %d "
-                 "leaders: %zu); group %s allows %zu bytes on this transport: shorten the name or "
-                 "the value",
-                 len, beacon.node.len, value.len, NAMES_MIN, NAMES_MIN * beacon.node.len, group,
-                 max);
+        snprintf(
+            error_text, error_size,
+            "a beacon of %zu bytes would not fit (name: %zu, value: %zu, last %d "
+            "turn holders: %zu); group %s allows %zu bytes on this transport: shorten the name or "
+            "the value",
+            len, beacon.node.len, value.len, NAMES_MIN, NAMES_MIN * beacon.node.len, group, max);
         return -1;
     }
     len = longest_vers(link, packet);
