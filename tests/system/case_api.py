@@ -250,6 +250,7 @@ def api_metrics(world: World) -> None:
     sample = re.compile(r'actord_[a-z_]+(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? [-+.e0-9]+')
     for line in text.splitlines():
         check(line.startswith("# ") or sample.fullmatch(line), f"no sample: {line}")
+    check(re.search(r"# HELP actord_collisions_total .*had begun.*detag", text), "the help promises all collisions")
     promtool = shutil.which("promtool")
     if promtool is not None:
         done = subprocess.run([promtool, "check", "metrics"], input=text, text=True,
