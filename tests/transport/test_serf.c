@@ -7,63 +7,23 @@
 // events back to it; that copy is the echo.
 //
 // Each node is a `struct host` (host.h), which drives one transport and records its callbacks. The
-// fixture reserves ports for real agents, which a test starts. Where a real agent cannot be made to
-// misbehave, a test uses the fake agent of fake_agent.h, which echoes nothing by itself.
+// tests use the fake agent of fake_agent.h, which echoes nothing by itself. Those that need a real
+// one are in test_serf_real.c.
 #include "asyncactor/actor.h"
 #include "fake_agent.h"
 #include "harness/test.h"
 #include "host.h"
-#include "process.h"
-#include "serf_agents.h"
+#include "serf_hosts.h"
 #include "transports/transports.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
-// The keepalive for tests in which an agent falls silent. Other tests with real agents avoid it,
-// because a real agent on a busy machine may stall for that long.
-#define SHORT_KEEPALIVE_NS INT64_C(1000000000)
-
-static struct serf_agents agents;
-
-static void setup(void)
-{
-    serf_agents_init(&agents, "local");
-}
-
-static void teardown(void)
-{
-    serf_agents_remove(&agents);
-}
-
 // --- Hosts -------------------------------------------------------------------------------------
-
-static void prepare_host(struct host *host, const char *name, int port)
-{
-    host_prepare(host, &transport_serf, name);
-    host->config.address = "127.0.0.1";
-    host->config.port = port;
-}
-
-// Opens a host on a real agent and joins the group "g", without waiting for the link.
-static void open_host(struct host *host, int agent, const char *key)
-{
-    prepare_host(host, "a", agents.all[agent].rpc_port);
-    host->config.password = key;
-    host_open(host);
-    host_join(host, "g");
-}
-
-static void start_host(struct host *host, int agent)
-{
-    open_host(host, agent, SERF_KEY);
-    RUN_UNTIL(host->is_up, SOON_MS);
-}
 
 // Prepares a host without opening it, and starts a fake agent on the host's loop.
 static void prepare_fake(struct host *host, struct fake_agent *fake)
@@ -88,14 +48,6 @@ static void stop_fake(struct host *host, struct fake_agent *fake)
     RUN_UNTIL(host->closeds == 1, 2000);
     fake_agent_stop(fake);
     host_stop(host);
-}
-
-// Waits until the agent has responded to all of the host's requests so far.
-static void settle(struct host *host)
-{
-    int64_t asked_ns = now_ns();
-    host_prove(host);
-    RUN_UNTIL(host->proved_ns >= asked_ns, SOON_MS);
 }
 
 // --- Name lookups, which a test blocks by locking `lookup_gate` ----------------------------------
@@ -146,51 +98,8 @@ void freeaddrinfo(struct addrinfo *found)
 
 // --- Keys ----------------------------------------------------------------------------------------
 
-FIXTURE(.set_up = setup, .tear_down = teardown, .timeout_s = 60);
+FIXTURE(.timeout_s = 60);
 CASE("keys");
-
-TEST(missing_key_is_reported)
-{
-    struct host a;
-    serf_agents_run(&agents, 0, "");
-    prepare_host(&a, "a", agents.all[0].rpc_port);
-    host_open(&a); // no group is joined
-    RUN_UNTIL(a.downs == 1, SOON_MS);
-    ck_assert_str_eq(
-        a.reasons,
-        "the Serf agent requires a key: put its rpc_auth into the URL, serf://:KEY@HOST\n");
-    host_stop(&a);
-}
-
-TEST(wrong_key_is_reported)
-{
-    struct host a, b;
-    serf_agents_run(&agents, 0, "");
-    open_host(&a, 0, "wrong");
-    RUN_UNTIL(a.downs == 1, SOON_MS);
-    ck_assert_str_eq(
-        a.reasons,
-        "the Serf agent refuses the key (\"Invalid authentication token\"): the key must "
-        "match the agent's rpc_auth; omit it if the agent has none\n");
-    start_host(&b, 0);
-    ck_assert_int_eq(a.downs, 1);
-    host_stop(&a);
-    host_stop(&b);
-}
-
-TEST(agent_without_a_key_accepts_only_a_node_without_one)
-{
-    struct host a, b;
-    // Otherwise the fixture would request the member list with a key, which this agent refuses.
-    agents.apart = true;
-    serf_agents_run(&agents, 0, ", \"rpc_auth\": \"\"");
-    open_host(&a, 0, NULL);
-    RUN_UNTIL(a.is_up, SOON_MS);
-    open_host(&b, 0, SERF_KEY);
-    RUN_UNTIL(contains(b.reasons, "omit it if the agent has none\n"), SOON_MS);
-    host_stop(&a);
-    host_stop(&b);
-}
 
 // An agent that has demanded a key misparses all further input, so its later responses are useless.
 // The transport waits long before it retries, because only a changed setting can help.
@@ -312,25 +221,6 @@ TEST(refused_connection_is_reported_once)
     ck_assert_str_eq(a.reasons, reason);
     hosts_run_for(1000);
     ck_assert_int_eq(a.downs, 1); // one call for each reason, not for each attempt
-    host_stop(&a);
-}
-
-TEST(frozen_and_killed_agents_are_reported_with_different_reasons)
-{
-    struct host a;
-    serf_agents_run(&agents, 0, "");
-    prepare_host(&a, "a", agents.all[0].rpc_port);
-    a.config.password = SERF_KEY;
-    a.config.keepalive_ns = SHORT_KEEPALIVE_NS;
-    host_open(&a);
-    host_join(&a, "g");
-    RUN_UNTIL(a.is_up, SOON_MS);
-    serf_agents_signal(&agents, 0, SIGSTOP);
-    RUN_UNTIL(contains(a.reasons, "the Serf agent does not answer\n"), 3000);
-    serf_agents_signal(&agents, 0, SIGCONT);
-    RUN_UNTIL(a.is_up, SOON_MS);
-    serf_agents_kill(&agents, 0);
-    RUN_UNTIL(contains(a.reasons, "the connection to the Serf agent is lost\n"), 2000);
     host_stop(&a);
 }
 
@@ -493,47 +383,9 @@ TEST(both_channels_of_a_group_share_one_stream, .loops = 4)
     stop_fake(&a, &fake);
 }
 
-// The last packet of each burst must arrive last, although it is on the other channel.
-TEST(packets_keep_their_order_across_the_channels_of_a_group)
-{
-    struct host a;
-    serf_agents_run(&agents, 0, "");
-    start_host(&a, 0);
-    host_join(&a, "g/@");
-    settle(&a);
-    for (int burst = 1; burst <= 100; burst++) {
-        host_say(&a, "g", "init");
-        host_say(&a, "g", "vers");
-        host_say(&a, "g/@", "release");
-        RUN_UNTIL(a.messages == 3 * burst, SOON_MS);
-        ck_assert_str_eq(a.last, "release");
-    }
-    host_stop(&a);
-}
-
 // --- Sending -------------------------------------------------------------------------------------
 
 CASE("sending");
-
-TEST(refused_event_is_logged_and_not_acknowledged)
-{
-    struct host a;
-    char packet[200] = "x";
-    serf_agents_run(&agents, 0, ", \"user_event_size_limit\": 100");
-    start_host(&a, 0);
-    int64_t sent_ns = now_ns();
-    ck_assert_int_eq(host_send(&a, "g", packet, sizeof packet), 0);
-    RUN_UNTIL(contains(a.logs,
-                       "the Serf agent refuses an event (\"user event exceeds configured limit "
-                       "of 100 bytes before encoding\"), so the event is lost: 1 so far\n"),
-              SOON_MS);
-    ck_assert_int_lt(a.proved_ns, sent_ns);
-    host_say(&a, "g", "short");
-    RUN_UNTIL(a.messages == 1, SOON_MS);
-    ck_assert_str_eq(a.last, "short");
-    ck_assert_int_eq(a.downs, 0);
-    host_stop(&a);
-}
 
 // A real agent crashes if a stream ends just before the agent delivers an event on it.
 TEST(orderly_close_waits_for_the_last_echo)
@@ -842,47 +694,4 @@ TEST(event_with_an_outdated_lamport_time_is_dropped)
     RUN_UNTIL(a.messages == messages + 2, SOON_MS);
     ck_assert_str_eq(a.last, "newer");
     stop_fake(&a, &fake);
-}
-
-static void send_until_received(struct host *from, const struct host *to, const char *text)
-{
-    for (int sent_count = 0; strcmp(to->last, text) != 0; sent_count++) {
-        int64_t again_ns = now_ns() + 100000000;
-        ck_assert_msg(sent_count < 50, "not in time: %s", text);
-        host_say(from, "g", text);
-        RUN_UNTIL(strcmp(to->last, text) == 0 || now_ns() > again_ns, 1000);
-    }
-}
-
-// Two agents that have never met each have past events. Then one joins the other, as when a
-// partition heals, and replays its events there. Events that are sent afterwards must still arrive.
-TEST(events_replayed_after_a_partition_are_dropped_as_late)
-{
-    struct host a, b;
-    agents.apart = true;
-    serf_agents_run(&agents, 0, "");
-    serf_agents_run(&agents, 1, "");
-    start_host(&a, 0);
-    start_host(&b, 1);
-    for (int i = 0; i < 30; i++) {
-        host_say(&a, "g", "past of a");
-        if (i < 20) {
-            host_say(&b, "g", "past of b");
-        }
-    }
-    RUN_UNTIL(a.messages == 30 && b.messages == 20, SOON_MS); // the echoes
-    hosts_run_for(2500);
-    serf_agents_join(&agents, 1, 0);
-    RUN_UNTIL(contains(a.logs, "came too late"), SOON_MS);
-    send_until_received(&b, &a, "new of b");
-    send_until_received(&a, &b, "new of a");
-    ck_assert_str_eq(a.first, "past of a");
-    host_stop(&a);
-    host_stop(&b);
-}
-
-int main(void)
-{
-    skip_without("serf");
-    return test_run("serf");
 }

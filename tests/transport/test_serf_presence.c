@@ -6,223 +6,20 @@
 // agent, whose tags may have 512 bytes in all. On an orderly close, the node leaves a farewell: the
 // tag actor/@left/NAME with its incarnation, the number that identifies its process.
 //
-// The first tests start real agents, and the others set the member list of a fake one
-// (fake_agent.h). Each node is a `struct host` (host.h), whose `peers` has a line for each presence
+// The tests set the member list of a fake agent (fake_agent.h); test_serf_real.c has those with
+// real ones. Each node is a `struct host` (host.h), whose `peers` has a line for each presence
 // notification: "+NAME ANNOUNCEMENT" for a node that is here, and "-NAME " for one that is gone.
 #include "asyncactor/actor.h"
 #include "fake_agent.h"
 #include "harness/test.h"
 #include "host.h"
-#include "process.h"
-#include "serf_agents.h"
+#include "serf_hosts.h"
 #include "transports/transports.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <string.h>
 
-enum { NOTIFY_MS = 8000, GONE_MS = 15000, RESTORE_MS = 12000, SEEN_MAX = 1024, ABOUT_MAX = 4096 };
-
-// ABOUT is an announcement, and TAG is the text of its tag. That text begins with the mark of a
-// node that responds when it is asked whether it is alive.
-#define MARKED "{\"keepalive\":5,"
-#define ABOUT "{" PAIRS
-#define TAG MARKED PAIRS
-#define PAIRS \
-    "\"incarnation\":5,\"groups\":[\"g\"],\"tags\":{\"k\":\"t, {\\\\\\\"\"},\"version\":\"1\"}"
-
-// --- Hosts -------------------------------------------------------------------------------------
-
-static void prepare_host(struct host *host, const char *name, int port)
-{
-    host_prepare(host, &transport_serf, name);
-    host->config.address = "127.0.0.1";
-    host->config.port = port;
-}
-
-static void announce(struct host *host, const char *about)
-{
-    ck_assert_int_eq(host_announce(host, about), 0);
-}
-
-static int count_lines(const char *text, const char *line)
-{
-    int count = 0;
-    size_t len = strlen(line);
-    for (const char *at = text; (at = strstr(at, line)) != NULL; at += len) {
-        count++;
-    }
-    return count;
-}
-
-// --- Real agents -------------------------------------------------------------------------------
-
-static struct serf_agents agents;
-
-static void make_agents(void)
-{
-    serf_agents_init(&agents, "local");
-}
-
-static void remove_agents(void)
-{
-    serf_agents_remove(&agents);
-}
-
-static void start_host(struct host *host, const char *name, int agent)
-{
-    prepare_host(host, name, agents.all[agent].rpc_port);
-    host->config.password = SERF_KEY;
-    host_open(host);
-    RUN_UNTIL(host->is_up, SOON_MS);
-}
-
-FIXTURE(.set_up = make_agents, .tear_down = remove_agents, .timeout_s = 60);
-CASE("real agents");
-
-// An agent may keep only one of two tags that are set at the same time.
-TEST(five_nodes_on_one_agent_all_see_each_other)
-{
-    enum { HOSTS = 5 };
-    static const char *const names[HOSTS] = {"a", "b", "c", "d", "e"};
-    static struct host hosts[HOSTS];
-    serf_agents_run(&agents, 0, "");
-    for (int i = 0; i < HOSTS; i++) {
-        start_host(&hosts[i], names[i], 0);
-    }
-    for (int i = 0; i < HOSTS; i++) {
-        announce(&hosts[i], "{}");
-    }
-    for (int i = 0; i < HOSTS; i++) {
-        for (int of = 0; of < HOSTS; of++) {
-            char line[16];
-            snprintf(line, sizeof line, "+%s {}\n", names[of]);
-            RUN_UNTIL(i == of || contains(hosts[i].peers, line), 4 * NOTIFY_MS);
-        }
-    }
-    for (int i = 0; i < HOSTS; i++) {
-        host_stop(&hosts[i]);
-    }
-}
-
-TEST(announcement_is_truncated_to_the_room_in_the_agents_tags)
-{
-    struct host a, b;
-    char long_tag[600], about[1024];
-    serf_agents_run(&agents, 0, ", \"tags\": {\"role\": \"the host's own\"}");
-    memset(long_tag, 'x', sizeof long_tag);
-    long_tag[sizeof long_tag - 1] = '\0';
-    snprintf(about, sizeof about, "{\"incarnation\":5,\"groups\":[\"g\"],\"tags\":\"%s\"}",
-             long_tag);
-    start_host(&a, "a", 0);
-    start_host(&b, "b", 0);
-    announce(&a, about);
-    RUN_UNTIL(contains(b.peers, "+a {\"incarnation\":5,\"groups\":[\"g\"]}\n"), NOTIFY_MS);
-    RUN_UNTIL(contains(a.logs,
-                       "the Serf agent's tags have room for 32 of the 641 bytes that this node "
-                       "announces; the announcement is truncated\n"),
-              NOTIFY_MS);
-    announce(&a, "{\"incarnation\":5}");
-    RUN_UNTIL(contains(b.peers, "+a {\"incarnation\":5}\n"), NOTIFY_MS);
-    ck_assert_int_eq(count_lines(b.peers, "-a "), 0);
-    host_stop(&a);
-    host_stop(&b);
-}
-
-// The announcement fills the tags to their last byte, or exceeds them by one.
-TEST(agent_with_a_tags_file_starts_again, .loops = 2)
-{
-    static const char frame[] = MARKED "\"incarnation\":5,\"x\":\"\"}";
-    const int len = 512 - 2 - (1 + 9 + 3) - (int)strlen(frame) + _i;
-    struct host a, b;
-    char settings[512], about[1024], line[1100];
-    snprintf(settings, sizeof settings, ", \"tags_file\": \"%s/tags.json\"", agents.directory);
-    snprintf(about, sizeof about, "{\"incarnation\":5,\"x\":\"%0*d\"}", len, 0);
-    snprintf(line, sizeof line, "+a %s\n", _i == 0 ? about : "{\"incarnation\":5}");
-    serf_agents_run(&agents, 0, settings);
-    start_host(&a, "a", 0);
-    start_host(&b, "b", 0);
-    announce(&a, about);
-    RUN_UNTIL(contains(b.peers, line), NOTIFY_MS);
-    if (_i == 0) {
-        announce(&b, "{\"incarnation\":6}");
-        RUN_UNTIL(contains(b.logs, "no room for this node's presence tag"), NOTIFY_MS);
-    }
-    ck_assert(!contains(a.logs, "refuses") && !contains(b.logs, "refuses"));
-    host_close(&b, true);
-    host_stop(&b);
-    serf_agents_kill(&agents, 0);
-    RUN_UNTIL(!a.is_up, SOON_MS);
-    serf_agents_run(&agents, 0, settings);
-    RUN_UNTIL(a.is_up, GONE_MS);
-    host_stop(&a);
-}
-
-// SIGHUP makes the agent reload its tags from its configuration, which removes the node's tag.
-TEST(reload_of_an_agent_ends_no_presence)
-{
-    struct host a, b;
-    serf_agents_run(&agents, 0, "");
-    serf_agents_run(&agents, 1, "");
-    start_host(&a, "a", 0);
-    start_host(&b, "b", 1);
-    announce(&a, ABOUT);
-    RUN_UNTIL(contains(b.peers, "+a " ABOUT "\n"), NOTIFY_MS);
-    hosts_run_for(2000); // the transport sets each tag twice
-    serf_agents_signal(&agents, 0, SIGHUP);
-    hosts_run_for(RESTORE_MS + 3000);
-    ck_assert_str_eq(b.peers, "+a " ABOUT "\n");
-    host_stop(&a);
-    host_stop(&b);
-}
-
-// A killed agent loses its tags.
-TEST(announcement_is_repeated_after_an_agent_restart)
-{
-    struct host a, b;
-    serf_agents_run(&agents, 0, "");
-    serf_agents_run(&agents, 1, "");
-    start_host(&a, "a", 0);
-    start_host(&b, "b", 1);
-    announce(&a, "{}");
-    RUN_UNTIL(contains(b.peers, "+a {}\n"), NOTIFY_MS);
-    serf_agents_kill(&agents, 0);
-    RUN_UNTIL(contains(b.peers, "-a \n"), GONE_MS);
-    serf_agents_run(&agents, 0, "");
-    RUN_UNTIL(count_lines(b.peers, "+a {}\n") == 2, GONE_MS);
-    host_close(&a, true);
-    host_stop(&a);
-    RUN_UNTIL(count_lines(b.peers, "-a \n") == 2, NOTIFY_MS);
-    ck_assert_str_eq(b.logs, "");
-    host_stop(&b);
-}
-
-// Three nodes share an agent with a newcomer, and leave it too little room. One is alive, one runs
-// an old release that does not respond when it is asked whether it is alive, and one has crashed.
-TEST(newcomer_deletes_only_the_tag_of_a_crashed_node)
-{
-    static const char about[] = "{\"incarnation\":9,\"room\":\"for the whole announcement\"}";
-    struct host living, newcomer;
-    char tags[1024];
-    snprintf(tags, sizeof tags,
-             ", \"tags\": {\"actor/@/old\": \"{\\\"incarnation\\\":6}\", \"actor/@/dead\": "
-             "\"{\\\"keepalive\\\":5,\\\"incarnation\\\":7,\\\"x\\\":\\\"%0300d\\\"}\"}",
-             0);
-    serf_agents_run(&agents, 0, tags);
-    start_host(&living, "living", 0);
-    announce(&living, "{\"incarnation\":8}");
-    start_host(&newcomer, "new", 0);
-    RUN_UNTIL(contains(newcomer.peers, "+living {\"incarnation\":8}\n"), NOTIFY_MS);
-    transport_serf_doubt_record(newcomer.transport, "living");
-    announce(&newcomer, about);
-    RUN_UNTIL(contains(newcomer.logs, "the announcement is truncated"), NOTIFY_MS);
-    RUN_UNTIL(contains(living.peers, "-dead \n") && contains(living.peers, about),
-              GONE_MS + RESTORE_MS);
-    hosts_run_for(4000); // a question to the living node would have timed out by now
-    ck_assert_int_eq(count_lines(newcomer.peers, "-"), 1);
-    host_stop(&living);
-    host_stop(&newcomer);
-}
+enum { SEEN_MAX = 1024, ABOUT_MAX = 4096 };
 
 // --- The node's own tag, on a fake agent -------------------------------------------------------
 
@@ -732,10 +529,4 @@ TEST(malformed_member_list_is_logged_and_the_link_stays_up,
     fake.ignored = NULL;
     expect_presence_failure(&a, "the Serf agent sent a malformed member list");
     stop_fake(&a);
-}
-
-int main(void)
-{
-    skip_without("serf");
-    return test_run("serf presence");
 }
