@@ -5,6 +5,7 @@
 #include <string.h>
 
 static struct test_step *steps; // sorted by file and line
+static bool needs_fork;         // a selected test needs a process of its own
 
 // The state of test_suite() between two steps of one file.
 static struct section {
@@ -61,10 +62,11 @@ static void begin_case(const char *name)
     section.open_case = tests;
 }
 
-static bool is_forking(void)
+static bool is_selected(const TTest *test)
 {
-    const char *setting = getenv("CK_FORK");
-    return setting == NULL || strcmp(setting, "no") != 0;
+    const char *wanted = getenv("CK_RUN_CASE");
+    const char *name = section.case_name != NULL ? section.case_name : test->name;
+    return wanted == NULL || strcmp(wanted, name) == 0;
 }
 
 void test_add(struct test_options options)
@@ -72,8 +74,8 @@ void test_add(struct test_options options)
     if (options.unless) {
         return;
     }
-    if ((options.needs_fork || options.signal != 0) && !is_forking()) {
-        return;
+    if (options.signal != 0 && is_selected(options.test)) {
+        needs_fork = true;
     }
     if (section.case_name == NULL) {
         begin_case(options.test->name);
@@ -103,6 +105,9 @@ Suite *test_suite(const char *name)
 int test_run(const char *name)
 {
     SRunner *runner = srunner_create(test_suite(name));
+    if (needs_fork) {
+        srunner_set_fork_status(runner, CK_FORK);
+    }
     srunner_run_all(runner, CK_ENV);
     int failed = srunner_ntests_failed(runner);
     srunner_free(runner);

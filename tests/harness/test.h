@@ -42,8 +42,7 @@ struct test_options {
     const TTest *test; // set by the macro
     int loops;         // the number of runs, in which `_i` counts up; 0: one run
     int first;         // the value of `_i` in the first run
-    int signal;        // the signal that must end the test; implies needs_fork
-    bool needs_fork;   // the test is left out with CK_FORK=no
+    int signal;        // the signal that must end the test; the program then ignores CK_FORK=no
     bool unless;       // the test is left out if this is true
 };
 

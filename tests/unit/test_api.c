@@ -339,9 +339,14 @@ static const char *const urls_with_password[] = {
     "serf://:" SECRET "@127.0.0.1:1",
 };
 
-// The test reads whole blocks, including their uninitialized bytes. Valgrind would report that, and
-// `needs_fork` leaves the test out of its run, which has CK_FORK=no.
-TEST(passwords_are_wiped, .loops = 2, .needs_fork = true)
+static bool is_under_valgrind(void)
+{
+    const char *preloaded = getenv("LD_PRELOAD");
+    return preloaded != NULL && strstr(preloaded, "vgpreload") != NULL;
+}
+
+// The test reads whole blocks, including their uninitialized bytes, which valgrind would report.
+TEST(passwords_are_wiped, .loops = 2, .unless = is_under_valgrind())
 {
     const char *user = _i == 0 ? "me" : NULL; // Serf has a key, but no user name
     if (actor_transport_find(_i == 0 ? "mqtt" : "serf") == NULL) {
