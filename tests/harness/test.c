@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "test.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,10 +72,15 @@ static bool is_selected(const TTest *test)
 
 void test_add(struct test_options options)
 {
-    if (options.unless) {
+    if (options.unless || !is_selected(options.test)) {
         return;
     }
-    if (options.signal != 0 && is_selected(options.test)) {
+    if (options.skip != NULL) {
+        printf("skip %s: %s\n", options.test->name, options.skip);
+        fflush(stdout); // or each forked test would print the line again
+        return;
+    }
+    if (options.signal != 0) {
         needs_fork = true;
     }
     if (section.case_name == NULL) {

@@ -43,7 +43,8 @@ struct test_options {
     int loops;         // the number of runs, in which `_i` counts up; 0: one run
     int first;         // the value of `_i` in the first run
     int signal;        // the signal that must end the test; the program then ignores CK_FORK=no
-    bool unless;       // the test is left out if this is true
+    bool unless;       // the test does not apply, and is left out without a word
+    const char *skip;  // why the test cannot run here, which ./check counts as a skip; or NULL
 };
 
 enum { TEST_NO_TIMEOUT = -1 };

@@ -408,12 +408,8 @@ TEST(world_writable_directory_symlink_or_file_is_refused_as_bus)
     check_refused(bus, "is not a directory");
 }
 
-// This test needs root, and checks nothing when another user runs it.
-TEST(directory_of_another_user_is_refused)
+TEST(directory_of_another_user_is_refused, .skip = geteuid() != 0 ? "it needs root" : NULL)
 {
-    if (geteuid() != 0) {
-        return;
-    }
     ck_assert_int_eq(mkdir(bus, 0700), 0);
     ck_assert_int_eq(chown(bus, 65534, 65534), 0);
     check_refused(bus, "belongs to user 65534");

@@ -339,6 +339,11 @@ static const char *const urls_with_password[] = {
     "serf://:" SECRET "@127.0.0.1:1",
 };
 
+static const char *lack_of_transport(const char *scheme)
+{
+    return actor_transport_find(scheme) == NULL ? "this build lacks a transport" : NULL;
+}
+
 static bool is_under_valgrind(void)
 {
     const char *preloaded = getenv("LD_PRELOAD");
@@ -346,12 +351,9 @@ static bool is_under_valgrind(void)
 }
 
 // The test reads whole blocks, including their uninitialized bytes, which valgrind would report.
-TEST(passwords_are_wiped, .loops = 2, .unless = is_under_valgrind())
+TEST(passwords_are_wiped, .unless = is_under_valgrind(), .skip = lack_of_transport("mqtt"))
 {
     const char *user = _i == 0 ? "me" : NULL; // Serf has a key, but no user name
-    if (actor_transport_find(_i == 0 ? "mqtt" : "serf") == NULL) {
-        return; // this build lacks the transport
-    }
     searches_freed_blocks = true;
     __wrap_free(strdup("freed with " SECRET));
     ck_assert_int_eq(secrets_found, 1); // the search works
@@ -372,3 +374,6 @@ TEST(passwords_are_wiped, .loops = 2, .unless = is_under_valgrind())
     searches_freed_blocks = false;
     ck_assert_int_eq(secrets_found, 0);
 }
+
+TEST_AGAIN(passwords_are_wiped, .first = 1, .unless = is_under_valgrind(),
+           .skip = lack_of_transport("serf"));

@@ -5,6 +5,7 @@
 #include <locale.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "asyncactor/actor.h"
 #include "base/format/cbor_json.h"
@@ -303,7 +304,9 @@ TEST(the_longest_event_fits)
 
 #ifdef __GLIBC__ // musl writes a point in every locale
 // German writes 1.5 as "1,5". The test compiles that locale itself.
-TEST(numbers_have_a_point_in_every_locale)
+TEST(numbers_have_a_point_in_every_locale,
+     .skip = access("/usr/share/i18n/locales/de_DE", R_OK) != 0 ? "it needs the package locales"
+                                                                : NULL)
 {
     char directory[] = "/tmp/locale-XXXXXX", command[200], json[ACTOR_EVENT_JSON_MAX], text[40];
     ck_assert_ptr_nonnull(mkdtemp(directory));

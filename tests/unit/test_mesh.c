@@ -24,6 +24,7 @@
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -904,9 +905,24 @@ static bool has_tcp_info(void)
     struct tcp_info info;
     socklen_t size = sizeof info;
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    ck_assert_int_eq(getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size), 0);
+    getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
     close(fd);
     return size > sizeof(int);
+}
+
+// Returns why a host cannot be made to vanish here, or NULL.
+static const char *obstacle_to_vanishing(void)
+{
+    if (!has_tcp_info()) {
+        return "this emulator has no TCP_INFO";
+    }
+    int status = 0;
+    pid_t child = fork();
+    if (child == 0) {
+        _exit(!enter_network_namespace());
+    }
+    waitpid(child, &status, 0);
+    return status != 0 ? "network namespaces are not allowed here" : NULL;
 }
 
 static void set_loopback_up(bool is_up)
@@ -919,19 +935,11 @@ static void set_loopback_up(bool is_up)
 
 // The test enters a network namespace and takes its only interface down, so neither end is notified
 // that the connection has broken.
-TEST(connection_to_a_vanished_host_times_out_and_is_reopened)
+TEST(connection_to_a_vanished_host_times_out_and_is_reopened, .skip = obstacle_to_vanishing())
 {
-    if (!has_tcp_info()) {
-        printf("skipped: this emulator has no TCP_INFO\n");
-        return;
-    }
     int before = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
     bool is_root = geteuid() == 0;
-    if (!enter_network_namespace()) {
-        printf("skipped: a network of its own is not allowed here\n");
-        close(before);
-        return;
-    }
+    ck_assert(enter_network_namespace());
     set_loopback_up(true);
     stop(&a);
     stop(&b);
