@@ -16,6 +16,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
@@ -324,27 +326,53 @@ TEST(truncated_record_is_refused)
     }
 }
 
+enum { DIGIT_STEP = 64, ABORTED = 99 };
+
 static void on_abort(int signal)
 {
     (void)signal;
-    _exit(EXIT_SUCCESS);
+    _exit(ABORTED);
+}
+
+// Replays the record once for each DIGIT_STEP-th digit of its checkpoint, with that digit changed.
+// It begins at `*next`, and advances that before each replay.
+static void replay_with_changed_digits(size_t *next)
+{
+    char *image = strstr(text, "\"image\": \"") + strlen("\"image\": \"");
+    for (size_t len = strcspn(image, "\""); *next < len;) {
+        char *at = image + *next, digit = *at;
+        *next += DIGIT_STEP;
+        *at = digit == 'f' ? '0' : 'f';
+        replay_changed(NULL, NULL);
+        *at = digit;
+    }
 }
 
 // A checkpoint is a plain series of numbers, so a changed digit may give an impossible state. An
-// assertion may then end the replay, and with it this run of the test. Any other crash fails.
-TEST(corrupt_checkpoint_causes_at_most_a_failed_assertion, .loops = 64)
+// assertion may then end the replay, and a new process goes on with the next digit. Any other crash
+// fails.
+TEST(corrupt_checkpoint_causes_at_most_a_failed_assertion, .loops = DIGIT_STEP)
 {
+    size_t *next =
+        mmap(NULL, sizeof *next, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    ck_assert_ptr_ne(next, MAP_FAILED);
+    *next = (size_t)_i;
     run_scenario(3);
     ck_assert(dump_record());
-    signal(SIGABRT, on_abort);
-    char *image = strstr(text, "\"image\": \"") + strlen("\"image\": \"");
-    size_t len = strcspn(image, "\"");
-    for (size_t i = (size_t)_i; i < len; i += 64) {
-        char digit = image[i];
-        image[i] = digit == 'f' ? '0' : 'f';
-        replay_changed(NULL, NULL);
-        image[i] = digit;
-    }
+
+    int status;
+    do {
+        fflush(NULL);
+        pid_t child = fork();
+        if (child == 0) {
+            signal(SIGABRT, on_abort);
+            replay_with_changed_digits(next);
+            exit(EXIT_SUCCESS);
+        }
+        ck_assert_int_eq(waitpid(child, &status, 0), child);
+    } while (WIFEXITED(status) && WEXITSTATUS(status) == ABORTED);
+    ck_assert_msg(status == 0, "digit %zu: wait status %#x", *next - DIGIT_STEP, (unsigned)status);
+    munmap(next, sizeof *next);
 }
 
 TEST(state_with_too_many_nodes_is_not_dumped)
