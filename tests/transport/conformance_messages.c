@@ -54,15 +54,29 @@ TEST(sender_does_not_receive_its_own_messages, .unless = fixture->ops->echoes)
     ck_assert_int_eq(received_count(0, 0), 0);
 }
 
-// Three endpoints take turns, and each sends one window of messages in its turn.
-static void exchange(void)
+// Whether each of three endpoints has received `count` messages from each other one.
+static bool have_all_received(int count)
 {
-    start_ends(3, "g");
-    for (int i = 0; i < EXCHANGED; i += fixture->window) {
-        for (int from = 0; from < 3; from++) {
-            send_paced(from, "g", fixture->window);
+    for (int at = 0; at < 3; at++) {
+        if (received_count(at, (at + 1) % 3) < count || received_count(at, (at + 2) % 3) < count) {
+            return false;
         }
     }
+    return true;
+}
+
+// Three endpoints send at the same time. Each receives from two, which thus share its window.
+static void exchange(void)
+{
+    const int share = fixture->window / 2;
+    start_ends(3, "g");
+    for (int sent = 1; sent <= EXCHANGED; sent++) {
+        for (int from = 0; from < 3; from++) {
+            send_next(from, "g");
+        }
+        RUN_UNTIL(have_all_received(sent + 1 - share), fixture->delivery_ms);
+    }
+    RUN_UNTIL(have_all_received(EXCHANGED), fixture->delivery_ms);
 }
 
 TEST(messages_of_one_sender_arrive_in_order, .unless = fixture->reorders)

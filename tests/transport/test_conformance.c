@@ -32,6 +32,20 @@ static int send_nine_in_ten(struct actor_transport *transport, const char *group
     return result == -EMSGSIZE ? 0 : result;
 }
 
+static const struct actor_transport *last_sender; // NULL: something has arrived since
+
+// A packet is lost if it follows another endpoint's before anything has arrived.
+static int send_or_collide(struct actor_transport *transport, const char *group, const void *bytes,
+                           size_t len)
+{
+    if (last_sender != NULL && last_sender != transport) {
+        return 0;
+    }
+    int result = original->send(transport, group, bytes, len);
+    last_sender = result == 0 ? transport : NULL;
+    return result;
+}
+
 static int send_truncated(struct actor_transport *transport, const char *group, const void *bytes,
                           size_t len)
 {
@@ -65,6 +79,12 @@ static int open_and_leak(struct actor_transport **transport,
 static void message_twice(void *host, const char *group, const void *bytes, size_t len)
 {
     host_ops->message(host, group, bytes, len);
+    host_ops->message(host, group, bytes, len);
+}
+
+static void end_collision(void *host, const char *group, const void *bytes, size_t len)
+{
+    last_sender = NULL;
     host_ops->message(host, group, bytes, len);
 }
 
@@ -136,6 +156,13 @@ static const struct fault {
                  "every_legal_group_name_works "
                  "nodes_with_the_same_name_do_not_disconnect_each_other "
                  "packets_of_any_length_up_to_the_limit_arrive "},
+    {.name = "loses packets of concurrent senders",
+     .ops.send = send_or_collide,
+     .callbacks.message = end_collision,
+     .found_by = "messages_of_one_sender_arrive_in_order "
+                 "no_message_arrives_twice "
+                 "messages_with_equal_payloads_all_arrive "
+                 "message_reaches_only_its_own_prefix "},
     {.name = "takes packets that are too long",
      .ops.send = send_truncated,
      .found_by = "packet_over_the_limit_is_refused "},
