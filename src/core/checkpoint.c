@@ -48,7 +48,7 @@ _Static_assert(LEASE_WAITS_MAX == 8, "update the field table when this limit cha
 static const struct field engine_fields[] = {
     NUMBER(config.nonce, NONCE_MAX),
     FLAG(config.locked),
-    TIME(config.lease_ns),
+    TIME(config.keepalive_ns),
     TIME(config.steady_lease_ns),
     FLAG(config.reports_sends),
     FLAG(config.echoes),
@@ -473,7 +473,7 @@ static uint64_t hash_names(uint64_t hash, const struct field *fields, size_t cou
 // This constant is XORed into the format hash to cancel the effect of renamed fields, so that
 // existing recordings stay readable. After a pure rename, adjust it to keep the hash unchanged. Do
 // not touch it when fields are added, removed or reordered.
-#define RENAME_CORRECTION UINT64_C(0xb45b52830b864268)
+#define RENAME_CORRECTION UINT64_C(0x9458a1cbb8858d9d)
 
 uint64_t checkpoint_format_hash(void)
 {

@@ -318,7 +318,7 @@ static void create_world(struct trial *t, uint64_t seed)
                                   .params = params_default,
                                   .latency = {.max_ns = LATENCY_NS},
                                   .skew_ppm = 1000,
-                                  .lease_ns = 10 * GAP_NS / 3,
+                                  .keepalive_ns = 10 * GAP_NS / 3,
                                   .takeover = TAKEOVER_SLOT, // as in every encrypted group
                                   .has_roster = true,
                                   .links = t->links,

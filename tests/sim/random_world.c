@@ -86,7 +86,7 @@ static void draw_params(struct prng *generator, const struct profile *profile,
         prng_bernoulli(generator, 0.3) ? earlier(params_slack_ns(p) / 4, p->gap_ns / 4) : 0;
     recipe->begin_ns =
         prng_bernoulli(generator, 0.5) ? NS_PER_S : prng_between(generator, 1, 1000000) * NS_PER_S;
-    recipe->lease_ns = profile->leases ? p->cycle_ns * prng_between(generator, 5, 40) / 10 : 0;
+    recipe->keepalive_ns = profile->leases ? p->cycle_ns * prng_between(generator, 5, 40) / 10 : 0;
 }
 
 // Draws the presence notifications (H1). A silent node is reported after 1.5 keepalives.
@@ -110,7 +110,7 @@ static void draw_notifications(struct prng *generator, const struct profile *pro
     recipe->latency.min_ns = earlier(recipe->latency.min_ns, latency_ns);
     recipe->hints.given = true;
     recipe->hints.latency = (struct latency){.min_ns = 0, .max_ns = latency_ns};
-    recipe->hints.silence_ns = recipe->lease_ns * 3 / 2;
+    recipe->hints.silence_ns = recipe->keepalive_ns * 3 / 2;
     recipe->takeover =
         prng_bernoulli(generator, 0.8) ? TAKEOVER_AT_ONCE : (enum takeover)prng_below(generator, 3);
 }
@@ -604,7 +604,7 @@ void recipe_print(const struct recipe *recipe, FILE *out)
             seconds(recipe->latency.min_ns), seconds(recipe->latency.max_ns),
             recipe->latency.tailed ? " with a tail" : "", recipe->loss, recipe->duplicates);
     fprintf(out, "  skew %d ppm, timers up to %.4f late, lease %.3f\n", recipe->skew_ppm,
-            seconds(recipe->late_ns), seconds(recipe->lease_ns));
+            seconds(recipe->late_ns), seconds(recipe->keepalive_ns));
     fprintf(out, "  steady lease %.3f\n", seconds(recipe->steady_lease_ns));
     fprintf(out, "  drain %.3f, programs take up to %.3f, silent %.2f\n", seconds(recipe->drain_ns),
             seconds(recipe->work.span.max_ns), recipe->work.silent);

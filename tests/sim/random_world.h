@@ -76,7 +76,7 @@ struct recipe {
     struct latency latency;
     double loss, duplicates;
     int skew_ppm;
-    int64_t begin_ns, late_ns, lease_ns;
+    int64_t begin_ns, late_ns, keepalive_ns;
     int64_t steady_lease_ns; // L1; 0: the shortest
     struct presence_model hints;
     enum takeover takeover;

@@ -394,7 +394,7 @@ static struct shard_fleet_config draw_config(struct game *g, FILE *trace)
     struct shard_fleet_config config = {.world = {.seed = prng_bits(&g->prng),
                                                   .params = params_default,
                                                   .latency = {.max_ns = 5 * NS_PER_MS},
-                                                  .lease_ns = kind->has_acks ? 5 * NS_PER_S : 0,
+                                                  .keepalive_ns = kind->has_acks ? 5 * NS_PER_S : 0,
                                                   .links = kind->links,
                                                   .has_roster = kind->is_calm},
                                         .hosts = g->hosts,

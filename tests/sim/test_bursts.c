@@ -131,7 +131,7 @@ static struct world_config configure(uint64_t seed)
     if (group.transport == UDP) {
         return config;
     }
-    config.lease_ns = profile->keepalive_s * NS_PER_S;
+    config.keepalive_ns = profile->keepalive_s * NS_PER_S;
     config.hints =
         (struct presence_model){.given = true, .latency = config.latency, .restarts_timeout = true};
     if (group.transport == BRIDGE || group.transport == BROKER) {

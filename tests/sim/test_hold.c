@@ -174,7 +174,7 @@ static void open_world(const struct plan *plan, uint64_t seed, int count)
                                .params = params_default,
                                .latency = latency,
                                .skew_ppm = 100,
-                               .lease_ns = plan->keepalive_s * NS_PER_S,
+                               .keepalive_ns = plan->keepalive_s * NS_PER_S,
                                .steady_lease_ns = plan->lease_s * NS_PER_S,
                                .hints = {.given = true,
                                          .latency = latency,

@@ -72,7 +72,7 @@ static void serve(int seed, int hosts, bool has_broker)
     referee = referee_new(lease_election_world(election),
                           &(struct referee_config){.params = params_default,
                                                    .latency_max_ns = plan.latency.max_ns,
-                                                   .lease_ns = world.lease_ns,
+                                                   .keepalive_ns = world.keepalive_ns,
                                                    .has_roster = true,
                                                    .has_presence = has_broker,
                                                    .capacity = ENGINE_NODES_MIN});

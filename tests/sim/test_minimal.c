@@ -81,7 +81,7 @@ static void open_with_latency(int count, bool never, struct latency latency)
     world = world_new(&(struct world_config){
         .params = params_default,
         .latency = latency,
-        .lease_ns = 120 * NS_PER_S,
+        .keepalive_ns = 120 * NS_PER_S,
         .steady_lease_ns = 23 * NS_PER_S,
         .hints = {.given = true, .latency = latency, .silence_ns = NEVER / 2},
         .has_roster = true,

@@ -272,7 +272,7 @@ static struct world_config configure(uint64_t seed)
     return (struct world_config){.seed = seed,
                                  .params = params_default,
                                  .latency = latency,
-                                 .lease_ns = trial.keepalive_ns,
+                                 .keepalive_ns = trial.keepalive_ns,
                                  .steady_lease_ns = (draw(4) == 0 ? 2 : 15) * GAP_NS,
                                  .hints = {.given = true,
                                            .latency = latency,

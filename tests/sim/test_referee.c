@@ -631,7 +631,7 @@ static void i6_woken_holder_reports_another_event_before_untag(bool broken)
 
 static void i6_cut_off_holder_outlasts_its_keepalive(bool broken)
 {
-    rules.lease_ns = 5 * NS_PER_S;
+    rules.keepalive_ns = 5 * NS_PER_S;
     begin(2);
     tag(0);
     world_cut(w, 0, true);
@@ -647,7 +647,7 @@ static void i6_cut_off_holder_outlasts_its_keepalive(bool broken)
 // turn.
 static void i6_woken_holder_ignores_its_expired_keepalive(bool broken)
 {
-    rules.lease_ns = 5 * NS_PER_S;
+    rules.keepalive_ns = 5 * NS_PER_S;
     begin(2);
     tag(0);
     world_cut(w, 0, true);

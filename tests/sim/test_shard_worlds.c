@@ -17,7 +17,7 @@ static void open_fleet(int hosts, uint32_t count, int64_t keepalive_ns)
     const struct shard_fleet_config config = {
         .world = {.params = params_default,
                   .latency = {.min_ns = NS_PER_MS, .max_ns = NS_PER_MS},
-                  .lease_ns = keepalive_ns},
+                  .keepalive_ns = keepalive_ns},
         .hosts = hosts,
         .count = count,
         .trace = getenv("TRACE") != NULL ? stdout : NULL};

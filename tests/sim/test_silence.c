@@ -175,7 +175,7 @@ static struct world_config configure(enum setup setup, uint64_t seed)
                                   .withholds = withholds};
     if (setup >= BRIDGE) {
         config.latency.min_ns = config.latency.max_ns; // a broker keeps the order
-        config.lease_ns = (is_minimal() ? 120 : 5) * NS_PER_S;
+        config.keepalive_ns = (is_minimal() ? 120 : 5) * NS_PER_S;
         config.hints = (struct presence_model){
             .given = true, .latency = config.latency, .silence_ns = NEVER / 2};
         config.records = setup == UNRECORDED ? RECORDS_NONE : RECORDS_RETAINED;
@@ -343,7 +343,7 @@ TEST(disabled_member_stays_until_it_dies, .loops = 2)
 TEST(one_asker_is_enough, .loops = 2)
 {
     struct world_config config = configure(_i == 0 ? UDP_MINIMAL : BRIDGE_MINIMAL, 1);
-    config.lease_ns /= 12;
+    config.keepalive_ns /= 12;
     open_with_one_asker(config, 12, 20);
     start_all();
     world_enable(world, 11, false);
@@ -495,7 +495,7 @@ TEST(broker_that_denies_questions_keeps_no_dead_member)
 TEST(stalled_connection_drops_no_member, .loops = 2)
 {
     struct world_config config = configure(UNRECORDED, 1);
-    config.lease_ns = 60 * NS_PER_S;
+    config.keepalive_ns = 60 * NS_PER_S;
     open_with_one_asker(config, 3, 10);
     for (int node = 0; node < 3; node++) {
         world_set_preference(world, node, (struct preference){.never = true});

@@ -180,7 +180,7 @@ TEST(delayed_link_up_changes_no_limit_of_the_link)
     struct sim_packet *packet = sim_packet_new_control(INPUT_LINK_UP);
     const struct input input = sim_packet_input(packet);
     ck_assert_int_eq(input.type, INPUT_LINK_UP);
-    ck_assert_int_eq(input.limits.lease_ns, 0);
+    ck_assert_int_eq(input.limits.keepalive_ns, 0);
     ck_assert_uint_eq(input.limits.packet_max, 0);
     ck_assert_uint_eq(input.limits.view_max, 0);
     ck_assert_uint_eq(input.limits.crowd, 0);

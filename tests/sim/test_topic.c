@@ -782,7 +782,7 @@ static void open_world(enum kind kind, uint64_t seed)
         .params = params_default,
         .latency = {.max_ns = GAP_NS / 2},
         .loss = has_broker ? 0 : 0.03,
-        .lease_ns = has_broker ? KEEPALIVE_NS : 0,
+        .keepalive_ns = has_broker ? KEEPALIVE_NS : 0,
         .hints = {.given = has_broker, .silence_ns = SILENCE_NS, .restarts_timeout = true},
         .has_roster = true,
         .steady_lease_ns = 4 * GAP_NS,

@@ -1253,7 +1253,7 @@ static const struct {
 
 TEST(f6_unacknowledged_vers_is_no_evidence, .loops = COUNT(acknowledgements))
 {
-    script_config(s)->lease_ns = (int64_t)(acknowledgements[_i].keepalive * 1e9);
+    script_config(s)->keepalive_ns = (int64_t)(acknowledgements[_i].keepalive * 1e9);
     join(s, "", hear_ping, 0, "h m");
     at(s, 7);
     trigger_vers();

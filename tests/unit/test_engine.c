@@ -347,7 +347,7 @@ TEST(a_timer_that_is_early_does_nothing)
 
 TEST(tagged_until_is_the_earlier_of_the_turn_end_and_the_keepalive_limit)
 {
-    bare.config.lease_ns = 8 * NS_PER_S;
+    bare.config.keepalive_ns = 8 * NS_PER_S;
     bare.engine = engine_init(bare.memory, &bare.config);
     step_at(1, INPUT_LINK_UP);
     run_until(3);
@@ -829,7 +829,7 @@ TEST(i7_random_inputs_break_no_invariant_of_the_engine, .loops = SEEDS)
     model.beacon_ns = INT64_MIN / 2;
     bare.config.get_random = random_for_engine;
     bare.config.echoes = _i % 2 == 0;
-    bare.config.lease_ns = _i % 3 * 6 * NS_PER_S;
+    bare.config.keepalive_ns = _i % 3 * 6 * NS_PER_S;
     bare.engine = engine_init(bare.memory, &bare.config);
     for (int i = 0; i < 3000; i++) {
         let_time_pass();

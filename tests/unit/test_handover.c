@@ -724,7 +724,7 @@ static const struct {
 TEST(h2_takeover_setting_decides_when_the_head_is_replaced, .loops = COUNT(modes))
 {
     script_config(s)->takeover = modes[_i].takeover;
-    script_config(s)->lease_ns = 3 * NS_PER_S;
+    script_config(s)->keepalive_ns = 3 * NS_PER_S;
     given_head_h_at(5);
     modes[_i].deliver();
     if (modes[_i].at > 8) {
@@ -737,7 +737,7 @@ TEST(h2_takeover_setting_decides_when_the_head_is_replaced, .loops = COUNT(modes
 TEST(h2_waiting_for_the_keepalive_does_not_delay_the_regular_beacon)
 {
     script_config(s)->takeover = TAKEOVER_AFTER_LEASE;
-    script_config(s)->lease_ns = 6 * NS_PER_S;
+    script_config(s)->keepalive_ns = 6 * NS_PER_S;
     given_head_h_at(5);
     gone(s, "h"); // the keepalive would end at 11 s
     ck_first_beacon_at(10.5);
@@ -931,7 +931,7 @@ TEST(h2_successor_holds_at_once_while_its_own_turn_is_pending, .loops = 2)
 // A keepalive means that the transport acknowledges packets (J3).
 TEST(h2_successor_holds_when_its_beacon_is_acknowledged)
 {
-    script_config(s)->lease_ns = 3 * NS_PER_S;
+    script_config(s)->keepalive_ns = 3 * NS_PER_S;
     given_head_h_at(5);
     hear_heir(s, "h", "m");
     at(s, 5.1);

@@ -597,7 +597,7 @@ CASE("J3: the keepalive");
 // one.
 static void given_keepalive(int seconds)
 {
-    script_config(s)->lease_ns = seconds * NS_PER_S;
+    script_config(s)->keepalive_ns = seconds * NS_PER_S;
     given_alone_at(4.8);
     proof(s, 4.75);
 }
@@ -640,7 +640,7 @@ TEST(j3_holder_requests_an_acknowledgement_before_the_keepalive_ends, .loops = C
 // The keepalive counts from 4.75 s, and ends 1 ns before the hold or exactly with it, at 14.665 s.
 TEST(j3_no_acknowledgement_is_requested_if_the_keepalive_covers_the_hold, .first = -1, .loops = 2)
 {
-    script_config(s)->lease_ns = INT64_C(9915000000) + _i;
+    script_config(s)->keepalive_ns = INT64_C(9915000000) + _i;
     given_alone_at(4.8);
     proof(s, 4.75);
     at(s, 13);
@@ -707,7 +707,7 @@ static const struct {
 TEST(j3_turn_takes_effect_only_if_its_beacon_is_acknowledged,
      .loops = sizeof acknowledgements / sizeof *acknowledgements)
 {
-    script_config(s)->lease_ns = 8 * NS_PER_S;
+    script_config(s)->keepalive_ns = 8 * NS_PER_S;
     given_alone_at(6);
     proof(s, acknowledgements[_i].acknowledged);
     at(s, 7);
@@ -719,7 +719,7 @@ TEST(j3_broker_can_shorten_the_keepalive)
 {
     given_keepalive(60);
     link_down(s);
-    link_up_with_lease(s, 4);
+    link_up_with_keepalive(s, 4);
     at(s, 9);
     proof(s, 9); // the link is no longer slow, so m sends its beacon now (J6)
     forget(s);
@@ -749,7 +749,7 @@ CASE("J6: a slow link");
 // m connects at 1 s, and runs until `now`. Its query at 2.5 s gets no acknowledgement.
 static void given_unacknowledged_at(double now)
 {
-    script_config(s)->lease_ns = 8 * NS_PER_S;
+    script_config(s)->keepalive_ns = 8 * NS_PER_S;
     at(s, 1);
     link_up(s);
     at(s, now);

@@ -1010,7 +1010,7 @@ TEST(s2_late_list_renews_nothing_if_its_beacon_was_read_late_too)
 // packets, so m also requests an acknowledgement ("prove" in the transcript).
 TEST(s2_list_gives_no_index_in_the_first_gap_after_a_long_silence, .loops = 2)
 {
-    script_config(s)->lease_ns = _i * NS_PER_S;
+    script_config(s)->keepalive_ns = _i * NS_PER_S;
     given_index_2_of_3();
     enable(s, false);
     at(s, 33.3);
@@ -1028,7 +1028,7 @@ TEST(s2_list_gives_no_index_in_the_first_gap_after_a_long_silence, .loops = 2)
 
 TEST(s2_slow_backlog_gives_no_index_until_acknowledged)
 {
-    script_config(s)->lease_ns = 5 * NS_PER_S;
+    script_config(s)->keepalive_ns = 5 * NS_PER_S;
     given_index_2_of_3();
     enable(s, false);
     at(s, 33.3);
@@ -1044,7 +1044,7 @@ TEST(s2_slow_backlog_gives_no_index_until_acknowledged)
 
 TEST(s2_list_gives_an_index_at_once_if_an_acknowledgement_broke_the_silence)
 {
-    script_config(s)->lease_ns = 5 * NS_PER_S;
+    script_config(s)->keepalive_ns = 5 * NS_PER_S;
     given_index_2_of_3();
     enable(s, false);
     at(s, 25);

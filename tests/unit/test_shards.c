@@ -65,7 +65,7 @@ static void set_shards(int64_t layout, bool has_program)
 static void set_up(void)
 {
     s = script_new();
-    script_config(s)->lease_ns = 100 * NS_PER_S;
+    script_config(s)->keepalive_ns = 100 * NS_PER_S;
     now_s = 1;
     acknowledges = true;
     seen[0] = '\0';

@@ -40,8 +40,8 @@ bool lease_refers_to(const struct engine *e, node_id id)
 
 int64_t lease_until_ns(const struct engine *e)
 {
-    bool needs_acks = e->config.lease_ns > 0 && !is_voting(e);
-    int64_t keepalive_end_ns = needs_acks ? e->own_turn.acked_ns + e->config.lease_ns : NEVER;
+    bool needs_acks = e->config.keepalive_ns > 0 && !is_voting(e);
+    int64_t keepalive_end_ns = needs_acks ? e->own_turn.acked_ns + e->config.keepalive_ns : NEVER;
     return earlier(e->lease.counted.end_ns, keepalive_end_ns);
 }
 

@@ -33,9 +33,9 @@ void handover_start(struct engine *e, bool is_announced)
         break;
     case TAKEOVER_AFTER_LEASE:
         // A head that is only reported as gone may just be cut off. It then holds for at most one
-        // keepalive (`lease_ns`) after its last acknowledged packet (J3).
+        // keepalive after its last acknowledged packet (J3).
         if (!is_announced) {
-            start_ns += e->config.lease_ns;
+            start_ns += e->config.keepalive_ns;
         }
         break;
     case TAKEOVER_SLOT:

@@ -54,7 +54,7 @@ static void set_state(struct engine *e, enum own_turn_state state)
 // Returns how long an acknowledged packet lets this node keep its roles.
 static int64_t keepalive_ns(const struct engine *e)
 {
-    return e->config.lease_ns;
+    return e->config.keepalive_ns;
 }
 
 static bool link_has_acks(const struct engine *e)

@@ -152,7 +152,7 @@ struct actor_core *actor_core_init(void *memory, const struct actor_core_config 
         .params = params,
         .enabled = true,
         .value = write_value(config->value, value),
-        .lease_ns = config->lease_ns,
+        .keepalive_ns = config->lease_ns,
         .echoes = config->hears_itself,
         .takeover = TAKEOVER_AT_ONCE,
         .packet_max = MESSAGE_MAX_BYTES,

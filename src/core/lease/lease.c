@@ -201,7 +201,7 @@ void lease_schedule_heartbeat(struct engine *e)
 // late heartbeat needs no report, because it needs the deputy's confirmation.
 static bool has_left_host(const struct engine *e, const struct renewal *renewal)
 {
-    if (e->config.lease_ns > 0) {
+    if (e->config.keepalive_ns > 0) {
         return e->own_turn.acked_ns >= renewal->sent_ns;
     }
     return !e->config.reports_sends || e->own_turn.acked_ns == renewal->sent_ns || renewal->is_late;
@@ -212,7 +212,7 @@ static bool has_left_host(const struct engine *e, const struct renewal *renewal)
 static int64_t paced_ns(const struct engine *e, int64_t due_ns)
 {
     const struct renewal *last = &e->lease.newest;
-    if (e->config.lease_ns == 0 || is_voting(e) || last->sent_ns == NEVER ||
+    if (e->config.keepalive_ns == 0 || is_voting(e) || last->sent_ns == NEVER ||
         has_left_host(e, last)) {
         return due_ns;
     }
@@ -310,7 +310,7 @@ static void report(struct engine *e, struct effects *fx)
     if (trusts_only_lease(e)) {
         int64_t length_ns = lease_length_ns(e);
         event->notice_ns =
-            lease_notice_ns(length_ns, e->config.lease_ns,
+            lease_notice_ns(length_ns, e->config.keepalive_ns,
                             params_heartbeat_ns(&e->params, length_ns), e->params.gap_ns);
     }
 }
@@ -350,7 +350,7 @@ void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
 // node is alive and has no lease (rule L2). Only acknowledgements limit the rate (rule J6).
 void lease_repeat_claim(struct engine *e)
 {
-    if (e->lease.state == LEASE_CLAIMING && !is_voting(e) && e->config.lease_ns > 0) {
+    if (e->lease.state == LEASE_CLAIMING && !is_voting(e) && e->config.keepalive_ns > 0) {
         e->lease.send_ns = earlier(e->lease.send_ns, e->now_ns);
     }
 }

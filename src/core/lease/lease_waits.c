@@ -191,7 +191,7 @@ void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
 void lease_waits_resume(struct engine *e)
 {
     struct lease_waits *waits = &e->lease_waits;
-    int64_t keepalive_ns = e->config.lease_ns > 0 ? e->config.lease_ns : NEVER;
+    int64_t keepalive_ns = e->config.keepalive_ns > 0 ? e->config.keepalive_ns : NEVER;
     if (is_voting(e) && waits->resumed_ns != LONG_AGO_NS) {
         return; // the votes exclude a leader that this node has missed (rule U1)
     }
@@ -298,7 +298,7 @@ int64_t lease_waits_timeout_ns(const struct engine *e)
 static bool link_has_worked(const struct engine *e, int64_t since_ns)
 {
     int64_t worked_ns = later(e->own_turn.acked_ns, e->index.heard_ns);
-    return e->config.lease_ns == 0 || worked_ns > since_ns + e->params.gap_ns / 2;
+    return e->config.keepalive_ns == 0 || worked_ns > since_ns + e->params.gap_ns / 2;
 }
 
 node_id lease_waits_take_timed_out(struct engine *e)

@@ -52,9 +52,9 @@ static bool may_send(const struct engine *e)
 static bool makes_promises(const struct engine *e)
 {
     if (e->config.has_ghosts) {
-        return may_send(e) && e->config.lease_ns <= GOSSIP_KEEPALIVE_MAX_NS;
+        return may_send(e) && e->config.keepalive_ns <= GOSSIP_KEEPALIVE_MAX_NS;
     }
-    bool may_begin = !e->config.preference.never && e->config.lease_ns == 0;
+    bool may_begin = !e->config.preference.never && e->config.keepalive_ns == 0;
     bool is_needed = may_begin || nodes_get(&e->nodes, SELF)->rank > 0 || e->liveness.is_volunteer;
     return e->config.lacks_presence && is_needed && may_send(e) &&
            lease_length_ns(e) < params_lease_ns(&e->params, 0);

@@ -99,7 +99,7 @@ static bool has_vanished(const struct node *node)
 
 int64_t doubt_keepalive_ns(const struct engine *e, const struct node *node)
 {
-    return later(e->config.lease_ns, node->keepalive_s * NS_PER_S);
+    return later(e->config.keepalive_ns, node->keepalive_s * NS_PER_S);
 }
 
 // Returns how long each question waits for its response.
@@ -267,7 +267,7 @@ static int64_t silence_max_ns(const struct engine *e, const struct node *node, i
 {
     // A member of unknown readiness that has taken no turn is probably disabled.
     if (node->ready == READY_NO || (node->ready == READY_UNKNOWN && node->is_passive)) {
-        return later(entries_ns(e, members), PASSIVE_KEEPALIVES * e->config.lease_ns);
+        return later(entries_ns(e, members), PASSIVE_KEEPALIVES * e->config.keepalive_ns);
     }
     return rotation_ns(e, members);
 }
@@ -344,7 +344,7 @@ static bool needs_question(const struct node *node)
 // Whether this node has read every message that the broker had for it at `at_ns`.
 static bool has_read_until(const struct engine *e, int64_t at_ns)
 {
-    return e->config.lease_ns == 0 || e->own_turn.acked_ns >= at_ns;
+    return e->config.keepalive_ns == 0 || e->own_turn.acked_ns >= at_ns;
 }
 
 static void ask(struct engine *e, struct effects *fx)

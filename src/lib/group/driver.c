@@ -662,7 +662,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .locked = config->locked,
         .enabled = config->enabled,
         .value = {config->value, config->value_len},
-        .lease_ns = link_lease_ns(link),
+        .keepalive_ns = link_keepalive_ns(link),
         .reports_sends = !link->ops->proves,
         .echoes = link->ops->echoes,
         .lingers = link->peers.is_checked,

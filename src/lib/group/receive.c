@@ -266,7 +266,7 @@ static struct link_limits limits_of(const struct actor *actor)
 {
     const struct actor_link *link = actor->link;
     return (struct link_limits){
-        .lease_ns = link_lease_ns(link),
+        .keepalive_ns = link_keepalive_ns(link),
         .packet_max = packet_max(link, actor->group),
         .view_max = actor->views[0] != '\0' ? packet_max(link, actor->views) : 0,
         .crowd = peers_count(&link->peers, actor->group),

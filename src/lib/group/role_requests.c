@@ -94,7 +94,7 @@ static void warn_of_long_action(struct actor *actor)
         return;
     }
     int64_t lease_ns = engine_lease_ns(actor->engine);
-    int64_t keepalive_ns = actor->voting == NULL ? link_lease_ns(actor->link) : 0;
+    int64_t keepalive_ns = actor->voting == NULL ? link_keepalive_ns(actor->link) : 0;
     bool exceeds_lease = for_ns >= lease_ns - lease_ns / 50;
     bool exceeds_keepalive = keepalive_ns > 0 && for_ns >= keepalive_ns;
     if (!exceeds_lease && !exceeds_keepalive) {

@@ -115,13 +115,13 @@ bool link_is_open(const struct actor_link *link)
     return link->state == LINK_DOWN || link->state == LINK_UP;
 }
 
-int64_t link_lease_ns(const struct actor_link *link)
+int64_t link_keepalive_ns(const struct actor_link *link)
 {
-    int64_t lease_ns = link->ops->proves ? link->config.keepalive_ns : 0;
+    int64_t keepalive_ns = link->ops->proves ? link->config.keepalive_ns : 0;
     int64_t wanted_ns = link->ops->keepalive_ns != NULL && link->state != LINK_CLOSED
                             ? link->ops->keepalive_ns(link->transport)
-                            : lease_ns;
-    return wanted_ns < lease_ns ? wanted_ns : lease_ns;
+                            : keepalive_ns;
+    return wanted_ns < keepalive_ns ? wanted_ns : keepalive_ns;
 }
 
 uint32_t link_random(void *context)

@@ -142,7 +142,7 @@ void link_log(const struct actor_link *link, enum actor_log_level level, const c
 
 // Returns how long a leader may go without an acknowledged packet before it steps down: the
 // configured keepalive, or the server's if that is shorter (rule J3). 0: no limit.
-int64_t link_lease_ns(const struct actor_link *link);
+int64_t link_keepalive_ns(const struct actor_link *link);
 
 // Returns a random number for the engines. `link` is a struct actor_link.
 uint32_t link_random(void *link);

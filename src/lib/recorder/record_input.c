@@ -78,7 +78,7 @@ static void store_params(struct record_input *recorded, const struct params *par
 
 static void store_limits(struct record_input *recorded, const struct input *input)
 {
-    recorded->numbers[0] = input->limits.lease_ns;
+    recorded->numbers[0] = input->limits.keepalive_ns;
     recorded->numbers[1] = (int64_t)input->limits.packet_max;
     recorded->numbers[2] = (int64_t)input->limits.view_max;
     recorded->numbers[3] = input->limits.crowd;

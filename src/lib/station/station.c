@@ -298,7 +298,8 @@ static void step(struct actor *actor, const struct input *input)
     } else if (type == INPUT_TIMER) {
         apply(actor, (struct station_input){.type = STATION_TIMER});
     } else if (type == INPUT_LINK_UP) {
-        apply(actor, (struct station_input){.type = STATION_UP, .span_ns = input->limits.lease_ns});
+        apply(actor,
+              (struct station_input){.type = STATION_UP, .span_ns = input->limits.keepalive_ns});
     } else if (type == INPUT_LINK_DOWN) {
         apply(actor, (struct station_input){.type = STATION_DOWN});
     } else if (type == INPUT_ACK) {

@@ -69,7 +69,7 @@ struct world_config episode_world(const struct episode_plan *plan, struct prng *
                                  .params = plan->params,
                                  .latency = latency,
                                  .skew_ppm = 100,
-                                 .lease_ns = plan->has_acks ? keepalive_ns : 0,
+                                 .keepalive_ns = plan->has_acks ? keepalive_ns : 0,
                                  .hints = {.given = plan->has_presence,
                                            .latency = latency,
                                            .silence_ns = keepalive_ns * 3 / 2},

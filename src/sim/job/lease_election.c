@@ -290,7 +290,7 @@ struct job_election *lease_election_new(const struct world_config *config,
                                        .next_ns = next_ns,
                                        .run = run,
                                        .free = free_election,
-                                       .needs_connection = config->lease_ns > 0};
+                                       .needs_connection = config->keepalive_ns > 0};
     self->config = *config;
     self->world = world_new(&own);
     self->trace = trace != NULL ? trace_new(self->world, trace) : NULL;

@@ -47,7 +47,7 @@ struct referee_config {
     struct params params; // the largest value that each parameter takes during the run
     int64_t latency_max_ns;
     int64_t late_ns; // the most by which a node's timer may fire late
-    int64_t lease_ns;
+    int64_t keepalive_ns;
     // Lease duration of the steady leader; 0 selects the shortest allowed (rule L1).
     int64_t steady_lease_ns;
     // Nodes publish member lists, so shard indexes are checked for duplicates (invariant I10).

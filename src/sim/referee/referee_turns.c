@@ -316,9 +316,9 @@ static bool is_awake(const struct referee *r, int node)
 void check_lease(struct referee *r, int node)
 {
     const struct node_state *node_state = &r->nodes[node];
-    if (r->config.lease_ns > 0 && node_state->cut_ns != NEVER && is_awake(r, node) &&
+    if (r->config.keepalive_ns > 0 && node_state->cut_ns != NEVER && is_awake(r, node) &&
         node_state->until_ns > r->now_ns &&
-        r->now_ns - node_state->cut_ns > r->config.lease_ns + tolerance_ns(r)) {
+        r->now_ns - node_state->cut_ns > r->config.keepalive_ns + tolerance_ns(r)) {
         add_violation(r, INVARIANT_I6, "%s is still leader long after its link was cut",
                       name_at(r, node));
         r->nodes[node].until_ns = r->now_ns;

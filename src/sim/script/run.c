@@ -12,7 +12,7 @@
 enum { STARTS_AT_ONCE = 100, DOWN_CYCLES = 3 };
 
 // The keepalive period in runs with a simulated broker; the same as actord's default.
-#define LEASE_NS (5 * NS_PER_S)
+#define KEEPALIVE_NS (5 * NS_PER_S)
 
 struct run {
     const struct plan *plan;
@@ -191,7 +191,7 @@ void run(const struct plan *plan, uint64_t seed, const struct observers *observe
         .loss = plan->loss,
         .duplicates = plan->duplicates,
         .broker_ns = plan->broker_ns,
-        .lease_ns = plan->broker_ns > 0 ? LEASE_NS : 0,
+        .keepalive_ns = plan->broker_ns > 0 ? KEEPALIVE_NS : 0,
         .hints = plan->hints,
         .takeover = plan->takeover,
         .has_roster = plan->has_roster,

@@ -198,7 +198,7 @@ static bool set_late(struct reader *r)
 
 static bool set_lease(struct reader *r)
 {
-    return read_time(r, &r->scenario->lease_ns);
+    return read_time(r, &r->scenario->keepalive_ns);
 }
 
 // Parses the latency of presence notifications and, optionally, the time needed to detect a silent
@@ -287,7 +287,7 @@ static bool check_hints(struct reader *r)
     struct presence_model *hints = &s->hints;
     int64_t max_ns = SCENARIO_DELAY_CYCLES * s->params.cycle_ns;
     if (hints->given && hints->silence_ns < 0) {
-        hints->silence_ns = s->lease_ns > 0 ? s->lease_ns / 2 * 3 : s->params.cycle_ns;
+        hints->silence_ns = s->keepalive_ns > 0 ? s->keepalive_ns / 2 * 3 : s->params.cycle_ns;
     }
     return (hints->latency.max_ns <= max_ns && hints->silence_ns <= max_ns) ||
            fail(r, "invalid settings: both arguments of \"hints\" (latency, and time to detect a "
@@ -326,7 +326,7 @@ static bool check_settings(struct reader *r)
     if (s->late_ns > s->params.cycle_ns) {
         return fail(r, "invalid settings: \"late\" (the timer delay) must be at most a cycle");
     }
-    if (s->lease_ns != 0 && s->lease_ns < 2 * s->params.gap_ns) {
+    if (s->keepalive_ns != 0 && s->keepalive_ns < 2 * s->params.gap_ns) {
         return fail(r, "invalid settings: \"lease\" must be 0, or at least twice \"gap\"");
     }
     int64_t max_ns = SCENARIO_DELAY_CYCLES * s->params.cycle_ns;

@@ -73,7 +73,7 @@ struct scenario {
     struct params params;
     struct latency latency;
     int skew_ppm;
-    int64_t late_ns, lease_ns;
+    int64_t late_ns, keepalive_ns;
     struct presence_model hints;
     enum takeover takeover;
     bool has_roster; // nodes publish member lists

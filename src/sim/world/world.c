@@ -98,7 +98,7 @@ static void deliver_ack(struct world *w, int index, int64_t sent_ns)
 {
     const struct member *member = &w->nodes[index];
     bool receives = member->up && !member->cut && !member->stalled && !member->send_only;
-    if (w->config.lease_ns > 0 && receives && !member->is_catching_up) {
+    if (w->config.keepalive_ns > 0 && receives && !member->is_catching_up) {
         step(w, index, (struct input){.type = INPUT_ACK, .sent_ns = sent_ns});
     }
 }
@@ -428,13 +428,13 @@ static void begin_incarnation(struct member *member)
 struct link_kind world_link_kind(const struct world *w, int index)
 {
     const struct member *member = &w->nodes[index];
-    bool has_server = w->config.hints.given && w->config.lease_ns > 0;
+    bool has_server = w->config.hints.given && w->config.keepalive_ns > 0;
     return (struct link_kind){
         .has_broker = has_server && !w->config.has_ghosts,
         .has_ghosts = w->config.has_ghosts,
         .lacks_presence = !w->config.hints.given && !w->config.manual_presence,
         .saves_traffic = member->is_minimal || w->config.is_metered,
-        .keepalive_ns = member->keepalive_ns > 0 ? member->keepalive_ns : w->config.lease_ns};
+        .keepalive_ns = member->keepalive_ns > 0 ? member->keepalive_ns : w->config.keepalive_ns};
 }
 
 void world_start(struct world *w, int index)
@@ -453,7 +453,7 @@ void world_start(struct world *w, int index)
         .params = member->params,
         .enabled = member->enabled,
         .value = value_of(member),
-        .lease_ns = needs_acks ? kind.keepalive_ns : 0,
+        .keepalive_ns = needs_acks ? kind.keepalive_ns : 0,
         .echoes = w->config.echoes,
         .lingers = w->config.records != RECORDS_NONE,
         .lacks_presence = kind.lacks_presence,

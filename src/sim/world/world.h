@@ -109,7 +109,7 @@ struct world_config {
     int skew_ppm;      // maximum clock rate error
     int64_t late_ns;   // the most by which a node's timer may fire late
     // Keepalive period; 0 means that the network sends no acknowledgements (rule J3).
-    int64_t lease_ns;
+    int64_t keepalive_ns;
     // Lease duration of the steady leader; 0 selects the shortest allowed, as in actord (rule L1).
     int64_t steady_lease_ns;
     // Number of redundant network links per node: 2 to 4, for at most 64 nodes; 0 means a single

@@ -71,7 +71,7 @@ static void acknowledge(struct shard_fleet *fleet, int host, const struct messag
     int64_t end_ns = fleet->hosts[host].stall_end_ns;
     int64_t at_ns = end_ns > now_ns(fleet) ? end_ns + 1 : now_ns(fleet);
     bool has_acks = config->links > 0 ? config->acknowledging_links + 1 == 1U << config->links
-                                      : config->lease_ns > 0;
+                                      : config->keepalive_ns > 0;
     struct action action = {ACTION_INPUT, .input.sent_ns = world_local_ns(fleet->world, host)};
     if (!has_acks && message != NULL && message->type == MESSAGE_SHARDS) {
         action.input.type = INPUT_SHARDS_SENT;

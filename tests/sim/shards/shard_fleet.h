@@ -9,7 +9,8 @@
 #include "sim/world/world.h"
 
 struct shard_fleet_config {
-    struct world_config world; // the fleet sets the callbacks; `lease_ns` selects acknowledgements
+    struct world_config
+        world; // the fleet sets the callbacks; `keepalive_ns` selects acknowledgements
     int hosts;
     uint32_t count;
     bool has_extremes;     // most latencies and stop times are the least or the greatest
