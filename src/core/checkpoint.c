@@ -52,12 +52,12 @@ static const struct field engine_fields[] = {
     TIME(config.steady_lease_ns),
     FLAG(config.reports_sends),
     FLAG(config.echoes),
-    FLAG(config.lingers),
+    FLAG(config.has_unreliable_records),
     FLAG(config.lacks_presence),
-    FLAG(config.has_ghosts),
+    FLAG(config.misses_crashes),
     NUMBER(config.takeover, TAKEOVER_SLOT),
     FLAG(config.has_roster),
-    NUMBER(config.crowd, ENGINE_NODES_MAX),
+    NUMBER(config.reported_nodes, ENGINE_NODES_MAX),
     TIME(config.settle_ns),
     NUMBER(config.preference.prefer, PREFER_MAX),
     FLAG(config.preference.never),
@@ -377,7 +377,7 @@ static const struct field node_fields[] = {
     NUMBER(rank, MEMBERS_MAX),
     FLAG(seen),
     FLAG(excluded),
-    NUMBER(viewless, 0),
+    NUMBER(missed_lists, 0),
     NUMBER(preference.prefer, PREFER_MAX),
     FLAG(preference.never),
     FLAG(preference.preempt),
@@ -390,7 +390,7 @@ static const struct field node_fields[] = {
     NUMBER(questions, 0),
     NUMBER(undelivered, 0),
     FLAG(lacks_record),
-    FLAG(is_passive),
+    FLAG(is_long_silent),
     TIME(unconfirmed_ns),
     NUMBER(promised_ms, LEASE_MAX_MS),
     NUMBER(silent_rounds, 0),
@@ -473,7 +473,7 @@ static uint64_t hash_names(uint64_t hash, const struct field *fields, size_t cou
 // This constant is XORed into the format hash to cancel the effect of renamed fields, so that
 // existing recordings stay readable. After a pure rename, adjust it to keep the hash unchanged. Do
 // not touch it when fields are added, removed or reordered.
-#define RENAME_CORRECTION UINT64_C(0x9458a1cbb8858d9d)
+#define RENAME_CORRECTION UINT64_C(0xa674727625078a9e)
 
 uint64_t checkpoint_format_hash(void)
 {

@@ -121,7 +121,7 @@ static struct world_config configure(uint64_t seed)
                                   .latency = {NS_PER_MS, 20 * NS_PER_MS, false},
                                   .steady_lease_ns = saves_traffic ? 23 * NS_PER_S : 0,
                                   .is_metered = profile->is_metered,
-                                  .has_ghosts = group.transport == SERF,
+                                  .misses_crashes = group.transport == SERF,
                                   .has_roster = true,
                                   .watch = observe,
                                   .watch_context = getenv("TRACE")};

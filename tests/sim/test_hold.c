@@ -181,7 +181,7 @@ static void open_world(const struct plan *plan, uint64_t seed, int count)
                                          .silence_ns = plan->keepalive_s * NS_PER_S * 3 / 2,
                                          .restarts_timeout = true},
                                .records = plan->is_serf ? RECORDS_NONE : RECORDS_RETAINED,
-                               .has_ghosts = plan->is_serf,
+                               .misses_crashes = plan->is_serf,
                                .has_roster = true,
                                .holds = true,
                                .watch = watch});

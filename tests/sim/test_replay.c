@@ -121,7 +121,8 @@ static void run_scenario(int turns)
 {
     struct params params = params_default;
     const struct name names[] = {name_of("a"), name_of("m")};
-    step((struct input){.type = INPUT_LINK_UP, .limits = {.packet_max = 2000, .crowd = 3}}, NULL);
+    step((struct input){.type = INPUT_LINK_UP, .limits = {.packet_max = 2000, .reported_nodes = 3}},
+         NULL);
     step((struct input){.type = INPUT_PEER_PRESENT, .peer = {name_of("b"), 9}}, NULL);
     step((struct input){.type = INPUT_PEER_KEEPALIVE, .keepalive = {name_of("b"), 120}}, NULL);
     receive_vers("a");

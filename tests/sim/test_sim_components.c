@@ -183,7 +183,7 @@ TEST(delayed_link_up_changes_no_limit_of_the_link)
     ck_assert_int_eq(input.limits.keepalive_ns, 0);
     ck_assert_uint_eq(input.limits.packet_max, 0);
     ck_assert_uint_eq(input.limits.view_max, 0);
-    ck_assert_uint_eq(input.limits.crowd, 0);
+    ck_assert_uint_eq(input.limits.reported_nodes, 0);
     sim_packet_unref(packet);
 }
 

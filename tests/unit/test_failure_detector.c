@@ -416,18 +416,18 @@ static void let_z_miss_its_turns(int notifications)
     }
 }
 
-// A notification keeps z a member. With `lingers`, the transport's presence records may be
-// outdated, as on a broker. m then asks z, and z expires because it does not respond.
+// A notification keeps z a member. With `has_unreliable_records`, the transport's presence records
+// may be outdated, as on a broker. m then asks z, and z expires because it does not respond.
 static const struct {
     int notifications;
-    bool lingers, leaves;
+    bool has_unreliable_records, leaves;
 } silent_members[] = {
     {0, false, true}, {1, false, false}, {1, true, true}, {2, false, false}, {2, true, true}};
 
 TEST(h4_member_expires_after_two_missed_turns_unless_reliably_reported,
      .loops = COUNT(silent_members))
 {
-    script_config(s)->lingers = silent_members[_i].lingers;
+    script_config(s)->has_unreliable_records = silent_members[_i].has_unreliable_records;
     let_z_miss_its_turns(silent_members[_i].notifications);
     ck_assert(has_line(transcript(s), "leave z expired") == silent_members[_i].leaves);
 }

@@ -29,7 +29,7 @@ enum doubt {
 // Without presence notifications, a node counts as gone after it has missed this many turns.
 enum { MISSES_MAX = 2 };
 
-enum { VIEWLESS_MAX = 3 };
+enum { MISSED_LISTS_MAX = 3 };
 
 // PART(FILE) marks fields that only FILE.c may write. tests/lint/parts enforces this by
 // defining the macro as const for all other files.
@@ -120,8 +120,8 @@ struct node {
     };
     PART(index) struct {
         // Number of consecutive turns in which the node published no member list; at most
-        // VIEWLESS_MAX (rule S2).
-        uint8_t viewless;
+        // MISSED_LISTS_MAX (rule S2).
+        uint8_t missed_lists;
     };
     PART(preference) struct {
         // The node's preference for index 1 and the steady role, as last reported (rule S3).
@@ -140,7 +140,7 @@ struct node {
         uint8_t questions;    // of any node, that the broker has delivered during this doubt
         uint8_t undelivered;  // this node's own questions since then
         bool lacks_record;    // no presence record has come since the local node's last outage
-        bool is_passive;      // the node has been silent for a whole rotation
+        bool is_long_silent;  // the node has been silent for a whole rotation
         uint16_t keepalive_s; // as the node has announced it, or 0
     };
     PART(liveness) struct {

@@ -147,7 +147,7 @@ static int count_others(const struct engine *e, bool left_out_only, int most)
 static int estimate_group_size(const struct engine *e, int most)
 {
     int known = count_others(e, false, most);
-    int reported = (int)e->config.crowd < most ? (int)e->config.crowd : most;
+    int reported = (int)e->config.reported_nodes < most ? (int)e->config.reported_nodes : most;
     return e->join.phase == PHASE_LISTENING && reported > known ? reported : known;
 }
 

@@ -235,8 +235,8 @@ node_id candidate_with_other_voters(const struct engine *e)
 // --- A blocked channel (rule L2) -----------------------------------------------------------------
 
 // A member's missed member lists count towards the group's total until it has been silent for at
-// least this many periods. That is long enough for the total to exceed VIEWLESS_MAX when a network
-// fault blocks the lists of half the group.
+// least this many periods. That is long enough for the total to exceed MISSED_LISTS_MAX when a
+// network fault blocks the lists of half the group.
 enum { TOTAL_PERIODS_MIN = 6 };
 
 static bool is_active(const struct engine *e, const struct node *node, int64_t periods)
@@ -247,7 +247,7 @@ static bool is_active(const struct engine *e, const struct node *node, int64_t p
 
 // Whether so many member lists failed to arrive that their channel seems blocked. Each turn holder
 // must publish one per turn. The result is true if one live member missed `turns` lists in a row,
-// or all members together missed more than VIEWLESS_MAX.
+// or all members together missed more than MISSED_LISTS_MAX.
 //
 // A member that gets no further turn cannot reset its count, so the count expires: after one round
 // of the ring, or after one period if only one list was missing.
@@ -261,16 +261,16 @@ static bool has_missed_views(const struct engine *e, int turns)
         e->now_ns - e->index.missed_ns <= later(round, TOTAL_PERIODS_MIN) * beacon_period_ns(e);
     for (uint32_t i = 0; i < e->nodes.count && is_recent; i++) {
         const struct node *node = nodes_get(&e->nodes, e->nodes.order[i]);
-        if (node->viewless == 0) {
+        if (node->missed_lists == 0) {
             continue;
         }
-        bool is_single = turns == 1 && node->viewless == 1;
-        has_missed |= node->viewless >= turns && is_active(e, node, is_single ? 1 : round);
+        bool is_single = turns == 1 && node->missed_lists == 1;
+        has_missed |= node->missed_lists >= turns && is_active(e, node, is_single ? 1 : round);
         if (is_active(e, node, is_single ? 1 : later(round, TOTAL_PERIODS_MIN))) {
-            total += node->viewless;
+            total += node->missed_lists;
         }
     }
-    return has_missed || total > VIEWLESS_MAX;
+    return has_missed || total > MISSED_LISTS_MAX;
 }
 
 // Whether the channel for member lists and heartbeats is probably blocked, so that this node must
@@ -287,5 +287,5 @@ bool partition_is_likely(const struct engine *e)
 // about once an hour.
 bool partition_is_certain(const struct engine *e)
 {
-    return !is_voting(e) && has_missed_views(e, VIEWLESS_MAX);
+    return !is_voting(e) && has_missed_views(e, MISSED_LISTS_MAX);
 }

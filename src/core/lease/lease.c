@@ -459,7 +459,7 @@ static bool may_be_forced_out(const struct engine *e)
 // from a server that all members share: a Serf agent that has restarted reaches none of them.
 static bool outlasts_outage(const struct engine *e)
 {
-    return trusts_only_lease(e) && !e->config.reports_sends && !e->config.has_ghosts;
+    return trusts_only_lease(e) && !e->config.reports_sends && !e->config.misses_crashes;
 }
 
 // Without `hold`, the lease is cut to two gaps, because a node that starts now waits only for three

@@ -51,7 +51,7 @@ static bool may_send(const struct engine *e)
 // first list comes first (invariant I18).
 static bool makes_promises(const struct engine *e)
 {
-    if (e->config.has_ghosts) {
+    if (e->config.misses_crashes) {
         return may_send(e) && e->config.keepalive_ns <= GOSSIP_KEEPALIVE_MAX_NS;
     }
     bool may_begin = !e->config.preference.never && e->config.keepalive_ns == 0;
@@ -75,7 +75,7 @@ int64_t liveness_interval_ns(int64_t lease_ns, int64_t members)
 
 static int64_t interval_ns(const struct engine *e)
 {
-    if (e->config.has_ghosts) {
+    if (e->config.misses_crashes) {
         // All groups share the gossip, so a member counts once for each of this node's groups.
         int64_t members = e->ranks.seen * ((int64_t)e->liveness.other_groups + 1);
         return liveness_gossip_interval_ns(&e->params, members);
@@ -89,7 +89,7 @@ void liveness_complete(struct engine *e, struct message *m)
 {
     struct liveness *liveness = &e->liveness;
     // The longest lease outlasts a promise, so on Serf a leader makes one too.
-    if (m->type == MESSAGE_RELEASE || (m->type == MESSAGE_BEAT && e->config.has_ghosts)) {
+    if (m->type == MESSAGE_RELEASE || (m->type == MESSAGE_BEAT && e->config.misses_crashes)) {
         int64_t next_ms = makes_promises(e) ? interval_ns(e) / NS_PER_MS + 1 : 0;
         m->lease.next_ms = (uint32_t)earlier(next_ms, LEASE_MAX_MS);
         liveness->promised_ms = m->lease.next_ms;
@@ -112,7 +112,7 @@ static int64_t overdue_ns(const struct engine *e, const struct node *node)
 // newcomer learns of this node.
 static void hasten_for_newcomer(struct engine *e)
 {
-    if (e->config.has_ghosts && e->liveness.promised_ms > 0) {
+    if (e->config.misses_crashes && e->liveness.promised_ms > 0) {
         int64_t promised_ns = e->liveness.promised_ms * NS_PER_MS;
         int64_t at_ns = e->now_ns + random_up_to_ns(e, promised_ns / 8);
         at_ns = earlier(at_ns, e->vers.introduce_ns);
@@ -123,7 +123,7 @@ static void hasten_for_newcomer(struct engine *e)
 void liveness_vers_received(struct engine *e, const struct message *vers)
 {
     node_id id = nodes_find(&e->nodes, vers->node);
-    if (!e->config.has_ghosts || id == NODE_UNKNOWN) {
+    if (!e->config.misses_crashes || id == NODE_UNKNOWN) {
         return;
     }
     struct node *node = nodes_get(&e->nodes, id);
@@ -141,7 +141,7 @@ void liveness_received(struct engine *e, node_id sender, const struct message *m
         node->promised_ms = m->lease.next_ms;
     }
     // An `init` names no process, and gossip may deliver it after the promise of its own.
-    if (m->type == MESSAGE_INIT && !e->config.has_ghosts) {
+    if (m->type == MESSAGE_INIT && !e->config.misses_crashes) {
         node->promised_ms = 0;
     }
     if (node->promised_ms > 0) {
@@ -235,7 +235,7 @@ int64_t liveness_send_ns(const struct engine *e)
     // The first promise may have overtaken this node's `vers`, or its `init`, at which releases up
     // to 0.7.0 withdraw it.
     int64_t repeat_ns = e->join.listen_start_ns + e->params.gap_ns / 2;
-    if (e->config.has_ghosts && liveness->promised_ms > 0 && liveness->sent_ns < repeat_ns) {
+    if (e->config.misses_crashes && liveness->promised_ms > 0 && liveness->sent_ns < repeat_ns) {
         at_ns = earlier(at_ns, repeat_ns);
     }
     return at_ns;

@@ -36,7 +36,7 @@ static int64_t ask_after_ns(const struct engine *e)
 
 static int64_t round_ns(const struct engine *e, const struct node *node)
 {
-    return silence_round_ns(&e->params, e->config.has_ghosts ? 0 : doubt_keepalive_ns(e, node));
+    return silence_round_ns(&e->params, e->config.misses_crashes ? 0 : doubt_keepalive_ns(e, node));
 }
 
 static void check_by(struct engine *e, int64_t at_ns)
@@ -100,7 +100,7 @@ static bool is_sought(const struct engine *e, const struct node *node)
     }
     // Serf reports the failure of a host, but its return makes no node a member (rule H1). Only a
     // node that has promised heartbeats returns unasked.
-    if (e->config.has_ghosts && !node->timed_out) {
+    if (e->config.misses_crashes && !node->timed_out) {
         return node->promised_ms == 0;
     }
     // Any other node is sought if it has left because all its questions went without a response.
@@ -167,7 +167,7 @@ static bool has_heartbeats(const struct engine *e)
     if (e->liveness.promised_ms == 0) {
         return false;
     }
-    return e->config.has_ghosts || e->liveness.promised_ms * NS_PER_MS <= e->params.cycle_ns;
+    return e->config.misses_crashes || e->liveness.promised_ms * NS_PER_MS <= e->params.cycle_ns;
 }
 
 // Whether a lease message directly follows this node's `init`, so that the node is asked even if it

@@ -20,7 +20,7 @@ static uint32_t default_cycles_min(const struct link_kind *link)
         return link->saves_traffic ? 0 : BROKER_CYCLES_MIN;
     }
     // Serf reports dead hosts, and each packet is expensive.
-    if (link->has_ghosts) {
+    if (link->misses_crashes) {
         return 0;
     }
     return link->lacks_presence || link->saves_traffic ? DATAGRAM_CYCLES_MIN : 0;
@@ -40,7 +40,7 @@ struct ask_policy silence_policy(const struct link_kind *link, int64_t wanted_ns
         policy.after_ns = wanted_ns;
     }
     // A newcomer would otherwise learn of a member only from its turn.
-    policy.has_roll_call = link->is_encrypted || link->has_ghosts || link->lacks_presence;
+    policy.has_roll_call = link->is_encrypted || link->misses_crashes || link->lacks_presence;
     // Only a broker's record shows that a member can respond.
     if (!has_records(link) && (policy.after_ns > 0 || policy.cycles_min > 0)) {
         policy.has_roll_call = true;
@@ -88,7 +88,7 @@ static int64_t rotation_ns(const struct link_kind *link, const struct params *pa
     if (has_records(link)) {
         return periods_ns(params, (members + 2) * (members > ring ? ring + 1 : 1));
     }
-    bool is_reported = !link->is_encrypted && !link->has_ghosts && !link->lacks_presence;
+    bool is_reported = !link->is_encrypted && !link->misses_crashes && !link->lacks_presence;
     return is_reported ? NEVER : periods_ns(params, 2 * (members + 2) * ring);
 }
 
@@ -115,7 +115,7 @@ static int64_t unanswered_ns(const struct link_kind *link, const struct params *
 static int64_t heartbeat_ns(const struct link_kind *link, const struct params *params,
                             int64_t lease_ns, uint32_t members)
 {
-    if (link->has_ghosts) {
+    if (link->misses_crashes) {
         bool is_saving = link->keepalive_ns > GOSSIP_KEEPALIVE_MAX_NS;
         return is_saving ? NEVER : liveness_gossip_interval_ns(params, members);
     }
@@ -139,7 +139,7 @@ struct leave_times silence_leave_times(const struct link_kind *link, int64_t wan
             earlier(times.unreported_ns, promised_ns + HEARTBEAT_GAPS * params->gap_ns);
     }
     times.crash_ns = times.power_loss_ns = times.unreported_ns;
-    if (link->has_ghosts || link->lacks_presence) {
+    if (link->misses_crashes || link->lacks_presence) {
         return times;
     }
     int64_t challenge_ns = link->is_encrypted ? CHALLENGE_GAPS * params->gap_ns : 0;

@@ -13,7 +13,7 @@ enum { SILENCE_QUESTIONS = 12 };
 // What a link contributes to membership. With several transports, a flag is set if any has it.
 struct link_kind {
     bool has_broker;
-    bool has_ghosts, lacks_presence; // as in struct engine_config
+    bool misses_crashes, lacks_presence; // as in struct engine_config
     bool is_encrypted;
     bool saves_traffic; // the profile is `minimal` or `metered`
     int64_t keepalive_ns;

@@ -13,7 +13,7 @@ enum {
     SPARE_PERIODS = 2, // added to a member's longest silence, for collisions and newcomers
     // A member that takes no turns is asked at most once in so many keepalives, so that the
     // questions cost far less than its pings.
-    PASSIVE_KEEPALIVES = 30,
+    SILENT_KEEPALIVES = 30,
     LISTED_MAX = 256, // members with ordinary names that fit into a list
 };
 
@@ -78,7 +78,7 @@ static void raise_doubt(struct engine *e, struct node *node, enum doubt doubt, i
     if (is_open(e, node)) {
         return;
     }
-    node->is_passive &= node->last_message_ns <= node->doubted_alive_ns;
+    node->is_long_silent &= node->last_message_ns <= node->doubted_alive_ns;
     node->doubt = doubt;
     node->doubted_alive_ns = alive_ns(node);
     node->questions = node->undelivered = 0;
@@ -118,7 +118,7 @@ static int64_t answer_ns(const struct engine *e, const struct node *node)
 
 bool doubt_has_record(const struct engine *e, const struct node *node)
 {
-    return e->config.lingers && rests_on_record(node);
+    return e->config.has_unreliable_records && rests_on_record(node);
 }
 
 bool doubt_is_open(const struct engine *e, const struct node *node)
@@ -135,7 +135,7 @@ static void on_link_down(struct engine *e)
 {
     for (uint32_t i = 0; i < e->nodes.count; i++) {
         node_at(e, i)->lacks_record = true;
-        node_at(e, i)->is_passive = false;
+        node_at(e, i)->is_long_silent = false;
         node_at(e, i)->doubt = DOUBT_NONE;
     }
 }
@@ -229,7 +229,7 @@ static void note_missed_turn(struct engine *e, node_id id)
 void doubt_turn_begins(struct engine *e)
 {
     const struct ring *previous_ring = &e->turn.previous_ring;
-    if (!e->config.lingers || e->now_ns < e->schedule.expected_by_ns) {
+    if (!e->config.has_unreliable_records || e->now_ns < e->schedule.expected_by_ns) {
         return;
     }
     // The turn only seems late to a node that was disconnected or stalled.
@@ -266,8 +266,8 @@ static int64_t rotation_ns(const struct engine *e, int64_t members)
 static int64_t silence_max_ns(const struct engine *e, const struct node *node, int64_t members)
 {
     // A member of unknown readiness that has taken no turn is probably disabled.
-    if (node->ready == READY_NO || (node->ready == READY_UNKNOWN && node->is_passive)) {
-        return later(entries_ns(e, members), PASSIVE_KEEPALIVES * e->config.keepalive_ns);
+    if (node->ready == READY_NO || (node->ready == READY_UNKNOWN && node->is_long_silent)) {
+        return later(entries_ns(e, members), SILENT_KEEPALIVES * e->config.keepalive_ns);
     }
     return rotation_ns(e, members);
 }
@@ -310,7 +310,7 @@ static void on_question(struct engine *e, struct name name)
 
 bool doubt_accept_record(struct engine *e, const struct peer *peer)
 {
-    if (!e->config.lingers) {
+    if (!e->config.has_unreliable_records) {
         return true;
     }
     struct node *node = nodes_get(&e->nodes, node_cache_intern(e, peer->name));
@@ -379,7 +379,7 @@ static void close_unanswered(struct engine *e, node_id id, struct effects *fx)
     }
     // A node without a record may be unable to respond, so only its missed turns remove it.
     if (!rests_on_record(node)) {
-        if (node->missed >= MISSES_MAX || (node->is_passive && owes_turns(node))) {
+        if (node->missed >= MISSES_MAX || (node->is_long_silent && owes_turns(node))) {
             failure_detector_silent(e, id, fx);
         }
         return;
@@ -408,14 +408,14 @@ static int64_t check_silence(struct engine *e)
         if (!rests_on_record(node) && !owes_turns(node)) {
             continue;
         }
-        node->is_passive &= node->last_message_ns <= node->doubted_alive_ns;
+        node->is_long_silent &= node->last_message_ns <= node->doubted_alive_ns;
         int64_t since_ns = later(alive_ns(node), e->doubts.connected_ns);
         int64_t end_ns = since_ns + silence_max_ns(e, node, members);
         if (e->now_ns < end_ns) {
             next_ns = earlier(next_ns, end_ns);
         } else {
             raise_doubt(e, node, DOUBT_SILENT, 0);
-            node->is_passive = true;
+            node->is_long_silent = true;
         }
     }
     return next_ns;
@@ -487,7 +487,7 @@ void doubt_step(struct engine *e, const struct input *input, struct effects *fx)
         node_id id = node_cache_intern(e, input->keepalive.name);
         nodes_get(&e->nodes, id)->keepalive_s = input->keepalive.seconds;
     }
-    if (!e->config.lingers) {
+    if (!e->config.has_unreliable_records) {
         return;
     }
     if (input->type == INPUT_LINK_DOWN) {
@@ -509,7 +509,7 @@ void doubt_step(struct engine *e, const struct input *input, struct effects *fx)
 
 int64_t doubt_due_ns(const struct engine *e)
 {
-    if (!e->config.lingers || !is_linked(e)) {
+    if (!e->config.has_unreliable_records || !is_linked(e)) {
         return NEVER;
     }
     int64_t at_ns = earlier(e->doubts.check_ns, earlier(e->doubts.ask_ns, e->doubts.list_ns));
@@ -519,7 +519,7 @@ int64_t doubt_due_ns(const struct engine *e)
 enum standing doubt_standing(const struct engine *e, struct name name)
 {
     node_id id = nodes_find(&e->nodes, name);
-    if (!e->config.lingers || id == NODE_UNKNOWN) {
+    if (!e->config.has_unreliable_records || id == NODE_UNKNOWN) {
         return STANDING_NONE;
     }
     const struct node *node = nodes_get(&e->nodes, id);
@@ -538,7 +538,7 @@ int64_t doubt_discovery_ns(const struct engine *e, uint32_t members)
     }
     // Without records or without a list, a member may show itself only in its turn.
     bool may_lack_list = e->config.preference.never && !e->config.is_minimal;
-    if (!e->config.lingers || members > (may_lack_list ? LARGE_GROUP : LISTED_MAX)) {
+    if (!e->config.has_unreliable_records || members > (may_lack_list ? LARGE_GROUP : LISTED_MAX)) {
         return rotation_ns(e, members);
     }
     int64_t question_ns = (2 + members / LARGE_GROUP) * e->params.gap_ns;

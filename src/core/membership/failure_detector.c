@@ -62,7 +62,7 @@ static void leave_member(struct engine *e, node_id id, enum member_reason reason
     event->is_tentative = node->is_leave_tentative;
     node->is_suspect = false;
 #endif
-    if (CORE_HAS_PRESENCE && e->config.has_ghosts) {
+    if (CORE_HAS_PRESENCE && e->config.misses_crashes) {
         node->is_end_reported = true;
     }
 }
@@ -130,7 +130,7 @@ void failure_detector_gone(struct engine *e, const struct peer *peer, struct eff
     }
     note_gone(e, id, MEMBER_LOST, fx);
 #if CORE_HAS_LEASE
-    e->suspicions += e->config.has_ghosts; // the host may return (rule H6)
+    e->suspicions += e->config.misses_crashes; // the host may return (rule H6)
 #endif
 }
 
@@ -178,7 +178,7 @@ void failure_detector_receives_again(struct engine *e, node_id id, struct effect
 static void send_ring_to_returned(struct engine *e, const struct node *node, struct effects *fx)
 {
     // A node that returns to a broker sends `init`, which brings the ring anyway (rule S9).
-    if (CORE_HAS_PRESENCE && e->config.is_minimal && e->config.lingers) {
+    if (CORE_HAS_PRESENCE && e->config.is_minimal && e->config.has_unreliable_records) {
         return;
     }
     bool was_gone_long = node->gone && e->now_ns - node->gone_ns > 2 * e->params.gap_ns;
@@ -220,7 +220,7 @@ static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effe
 // `init` after the `left` of its process, so there a return takes an `init` and a `vers` (rule H1).
 static bool note_return(const struct engine *e, struct node *node, const struct message *m)
 {
-    if (!CORE_HAS_PRESENCE || !e->config.has_ghosts || !node->has_left) {
+    if (!CORE_HAS_PRESENCE || !e->config.misses_crashes || !node->has_left) {
         return m->type == MESSAGE_INIT;
     }
     if (m->type == MESSAGE_VERS) {
@@ -269,7 +269,7 @@ static void note_alive(struct engine *e, node_id id, const struct message *m, st
         return;
     }
     // On Serf, a new process may be the first sign that the old one has crashed (rule H4).
-    if (CORE_HAS_PRESENCE && e->config.has_ghosts && m->nonce != 0) {
+    if (CORE_HAS_PRESENCE && e->config.misses_crashes && m->nonce != 0) {
         if (is_outdated(node, m->nonce) && !node->is_end_reported && !node->is_away) {
             leave_member(e, id, MEMBER_LOST, fx);
         }

@@ -132,11 +132,11 @@ static void miss_view(struct engine *e, struct effects *fx)
     if (!node->is_actord || node->ready == READY_NO || (node->gone && node->timed_out)) {
         return;
     }
-    if (node->viewless == 0) {
+    if (node->missed_lists == 0) {
         emit_note(fx, NOTE_VIEW_MISSED, nodes_name(&e->nodes, e->index.view_of));
     }
-    if (node->viewless < VIEWLESS_MAX) {
-        node->viewless++;
+    if (node->missed_lists < MISSED_LISTS_MAX) {
+        node->missed_lists++;
     }
     e->index.missed_ns = e->now_ns;
     index_invalidate(e, fx);
@@ -150,7 +150,7 @@ bool index_channel_is_partitioned(const struct engine *e)
     for (uint32_t i = 0; i < e->ranks.count; i++) {
         node_id id = e->ranks.ids[i];
         const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
-        is_partitioned |= node != NULL && node->ready != READY_NO && node->viewless > 1;
+        is_partitioned |= node != NULL && node->ready != READY_NO && node->missed_lists > 1;
     }
     return is_partitioned;
 }
@@ -184,7 +184,7 @@ void index_turn_begins(struct engine *e, struct effects *fx)
 
 void index_forget_misses(struct engine *e, node_id id)
 {
-    nodes_get(&e->nodes, id)->viewless = 0;
+    nodes_get(&e->nodes, id)->missed_lists = 0;
     if (id == e->index.view_of) {
         index_cancel_view_wait(e);
     }
@@ -192,7 +192,7 @@ void index_forget_misses(struct engine *e, node_id id)
 
 void index_channel_works(struct engine *e, node_id id)
 {
-    nodes_get(&e->nodes, id)->viewless = 0;
+    nodes_get(&e->nodes, id)->missed_lists = 0;
 }
 
 // Records that a turn holder, the current or an earlier one, has published its member list. A list

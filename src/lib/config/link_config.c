@@ -462,7 +462,7 @@ struct link_kind link_config_kind(const struct actor_link_config *config)
         const struct actor_transport_ops *ops = link_config_transport(config, i);
         if (ops != NULL) {
             kind.has_broker |= ops->lingers && ops->publish != NULL;
-            kind.has_ghosts |= ops->ghosts;
+            kind.misses_crashes |= ops->ghosts;
             // A member is reported as gone only if all transports can report that (rule B4).
             kind.lacks_presence |= ops->announce == NULL;
         }

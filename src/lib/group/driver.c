@@ -665,9 +665,9 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .keepalive_ns = link_keepalive_ns(link),
         .reports_sends = !link->ops->proves,
         .echoes = link->ops->echoes,
-        .lingers = link->peers.is_checked,
+        .has_unreliable_records = link->peers.is_checked,
         .lacks_presence = kind.lacks_presence,
-        .has_ghosts = link->ops->ghosts,
+        .misses_crashes = link->ops->ghosts,
         .asking = silence_policy(&kind, config->ask_after_ns),
         // On an encrypted link, replace a departed turn holder only when its turn would have ended
         // anyway: the report of its departure is not authenticated, and could be forged.

@@ -269,7 +269,7 @@ static struct link_limits limits_of(const struct actor *actor)
         .keepalive_ns = link_keepalive_ns(link),
         .packet_max = packet_max(link, actor->group),
         .view_max = actor->views[0] != '\0' ? packet_max(link, actor->views) : 0,
-        .crowd = peers_count(&link->peers, actor->group),
+        .reported_nodes = peers_count(&link->peers, actor->group),
     };
 }
 

@@ -81,7 +81,7 @@ static void store_limits(struct record_input *recorded, const struct input *inpu
     recorded->numbers[0] = input->limits.keepalive_ns;
     recorded->numbers[1] = (int64_t)input->limits.packet_max;
     recorded->numbers[2] = (int64_t)input->limits.view_max;
-    recorded->numbers[3] = input->limits.crowd;
+    recorded->numbers[3] = input->limits.reported_nodes;
 }
 
 static void store_name(struct record_input *recorded, struct name name)

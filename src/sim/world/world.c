@@ -220,7 +220,7 @@ static void step(struct world *w, int index, struct input input)
     struct effects *effects = &w->effects;
     bool needs_ack = false, is_requested = false;
     assert(!member->frozen);
-    if (input.type == INPUT_PEER_PRESENT && w->config.has_ghosts) {
+    if (input.type == INPUT_PEER_PRESENT && w->config.misses_crashes) {
         return;
     }
     if (input.type == INPUT_PEER_PRESENT) {
@@ -430,8 +430,8 @@ struct link_kind world_link_kind(const struct world *w, int index)
     const struct member *member = &w->nodes[index];
     bool has_server = w->config.hints.given && w->config.keepalive_ns > 0;
     return (struct link_kind){
-        .has_broker = has_server && !w->config.has_ghosts,
-        .has_ghosts = w->config.has_ghosts,
+        .has_broker = has_server && !w->config.misses_crashes,
+        .misses_crashes = w->config.misses_crashes,
         .lacks_presence = !w->config.hints.given && !w->config.manual_presence,
         .saves_traffic = member->is_minimal || w->config.is_metered,
         .keepalive_ns = member->keepalive_ns > 0 ? member->keepalive_ns : w->config.keepalive_ns};
@@ -455,9 +455,9 @@ void world_start(struct world *w, int index)
         .value = value_of(member),
         .keepalive_ns = needs_acks ? kind.keepalive_ns : 0,
         .echoes = w->config.echoes,
-        .lingers = w->config.records != RECORDS_NONE,
+        .has_unreliable_records = w->config.records != RECORDS_NONE,
         .lacks_presence = kind.lacks_presence,
-        .has_ghosts = kind.has_ghosts,
+        .misses_crashes = kind.misses_crashes,
         .asking = silence_policy(&kind, member->ask_after_ns),
         .takeover = w->config.takeover,
         .holds = member->holds,

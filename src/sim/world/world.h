@@ -122,7 +122,7 @@ struct world_config {
     bool echoes;      // senders receive their own messages
     struct presence_model hints;
     enum records records;   // needs `hints`
-    bool has_ghosts;        // as on Serf, `hints` report only that a node is gone (rule H1)
+    bool misses_crashes;    // as on Serf, `hints` report only that a node is gone (rule H1)
     bool is_metered;        // the nodes have that profile's default of `ask-after` (rule H6)
     bool denies_questions;  // the broker drops questions about records (rule H4)
     bool manual_presence;   // world_notify_presence() may be called
