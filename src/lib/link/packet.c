@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-// A leadership claim must have room to list at least this many recent leaders (rule F3).
+// A beacon must have room for a history of at least this many names (rule F3).
 enum { NAMES_MIN = 4 };
 
 size_t packet_max(const struct actor_link *link, const char *group)

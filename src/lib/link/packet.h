@@ -38,9 +38,8 @@ size_t packet_encode_probe(const struct actor_link *link, bool is_view, uint64_t
 size_t packet_tell_max(const struct actor_link *link, const char *group);
 
 // Checks that the two messages that every node must send fit into a packet: the protocol
-// parameters, and a leadership claim with `value` and the shortest allowed list of recent leaders
-// (rule F3). Assumes that all names are as long as this node's. Returns 0, or -1 with a
-// message that itemizes the size.
+// parameters, and a beacon with `value` and the shortest allowed history (rule F3). Assumes that
+// all names are as long as this node's. Returns 0, or -1 with a message that itemizes the size.
 int packet_check(const struct actor_link *link, const char *group, struct value value,
                  char *error_text, size_t error_size);
 

@@ -158,9 +158,8 @@ static void on_slot(struct referee *r, int node, const struct event *event)
     struct node_state *node_state = &r->nodes[node];
     struct partition *partition = partition_of(r, node);
     uint64_t ring = ring_hash(&event->ring);
-    // The leadership turn numbers that a node reports must increase. A number may repeat only with
-    // a different list of recent leaders, which happens when the node learns late that two nodes
-    // claimed that turn.
+    // The slot numbers that a node reports must increase. A number may repeat only with another
+    // ring, which happens when the node learns late that two beacons collided in that slot.
     if (event->slot < node_state->slot ||
         (event->slot == node_state->slot && ring == node_state->ring)) {
         add_violation(r, INVARIANT_I5, "%s reports the same time slot twice, or an earlier one",

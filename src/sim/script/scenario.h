@@ -49,7 +49,7 @@ enum action_type {
     ACTION_DELAY,
     ACTION_RESET_DELAY,   // restores the normal latency from nodes[0] to the other `nodes`
     ACTION_EXPECT_TAGGED, // expects exactly `nodes` to be leader; with `not`, none of them
-    ACTION_EXPECT_RING,   // expects nodes[0] to report `text` as the recent leaders, newest first
+    ACTION_EXPECT_RING,   // expects nodes[0] to report `text` as its ring, newest first
     ACTION_EXPECT_EVENT,  // expects an event of nodes[0] whose trace line begins with `text`
 };
 
