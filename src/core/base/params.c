@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "params.h"
 
+#include "base/util/lease_times.h"
+
 #include <math.h>
 #include <stddef.h>
 
@@ -118,7 +120,7 @@ int64_t params_heartbeat_ns(const struct params *params, int64_t lease_ns)
 int64_t params_voting_heartbeat_ns(const struct params *params, int64_t lease_ns)
 {
     int64_t usual_ns = params_heartbeat_ns(params, lease_ns);
-    int64_t most_ns = lease_ns - params->gap_ns / 10 * 17;
+    int64_t most_ns = lease_ns - lease_reserve_ns(params->gap_ns);
     most_ns = most_ns > lease_ns / 10 ? most_ns : lease_ns / 10;
     return usual_ns < most_ns ? usual_ns : most_ns;
 }

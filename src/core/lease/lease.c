@@ -2,7 +2,7 @@
 #include "lease.h"
 
 #include "ballots.h"
-#include "base/util/lease_notice.h"
+#include "base/util/lease_times.h"
 #include "candidates.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
@@ -87,7 +87,7 @@ static uint32_t length_ms(const struct engine *e)
 static int64_t end_ns(const struct engine *e, int64_t sent_ns)
 {
     int64_t length_ns = lease_length_ns(e);
-    return sent_ns + length_ns - length_ns / 50;
+    return sent_ns + lease_less_margin_ns(length_ns);
 }
 
 // Records a lease renewal that has just been sent. Of the renewals that await acknowledgement, only
@@ -154,7 +154,7 @@ static bool is_late(const struct engine *e)
 static int64_t interval_ns(const struct engine *e)
 {
     int64_t length_ns = lease_length_ns(e), usual_ns = params_heartbeat_ns(&e->params, length_ns);
-    int64_t reserve_ns = e->params.gap_ns / 10 * 17;
+    int64_t reserve_ns = lease_reserve_ns(e->params.gap_ns);
     if (is_voting(e)) {
         return params_voting_heartbeat_ns(&e->params, length_ns);
     }
@@ -738,7 +738,8 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
 void lease_params_changed(struct engine *e)
 {
     struct lease *lease = &e->lease;
-    int64_t most_ns = e->now_ns + params_lease_ns(&e->params, 0) * 49 / 50;
+    int64_t most_ns = e->now_ns + params_lease_ns(&e->params, 0) * (LEASE_MARGIN_DIVISOR - 1) /
+                                      LEASE_MARGIN_DIVISOR;
     ballots_clear(e); // the voters have promised the previous length
     lease->counted.end_ns = earlier(lease->counted.end_ns, most_ns);
     lease->oldest.end_ns = earlier(lease->oldest.end_ns, most_ns);

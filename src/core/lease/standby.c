@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "standby.h"
 
+#include "base/util/lease_times.h"
 #include "candidates.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
@@ -184,7 +185,8 @@ static void handle_succession(struct engine *e, const struct message *release)
     // it.
     standby->owes_response = !is_eligible(e);
     if (!standby->owes_response && release->epoch >= e->epoch.of_heartbeats) {
-        standby->inherit_by_ns = standby->timer_ns + length_ns - length_ns / 50 - e->params.gap_ns;
+        standby->inherit_by_ns =
+            standby->timer_ns + lease_less_margin_ns(length_ns) - e->params.gap_ns;
     }
 }
 

@@ -3,6 +3,7 @@
 // timer fires only when nothing is left to read (rule J4).
 #include "shards.h"
 
+#include "base/util/lease_times.h"
 #include "core/base/effects.h"
 #include "core/base/predicates.h"
 #include "shard_plan.h"
@@ -31,7 +32,7 @@ static int64_t lease_ns(const struct shards *s)
 // The lease less the margin for clock error (rule N3).
 static int64_t term_ns(const struct shards *s)
 {
-    return lease_ns(s) - lease_ns(s) / 50;
+    return lease_less_margin_ns(lease_ns(s));
 }
 
 // Whether `at_ns` has been reached. If not, a timer is set for it.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "check_lease.h"
 
-#include "base/util/lease_notice.h"
+#include "base/util/lease_times.h"
 #include "base/util/time_units.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
@@ -44,7 +44,7 @@ static struct lease_times times_of(const struct settings *settings,
     }
 
     // A leader with a command renews a short lease more often (rule L3).
-    int64_t interval_ns = MIN(heartbeat_ns, lease_ns - gap_ns / 10 * 17);
+    int64_t interval_ns = MIN(heartbeat_ns, lease_ns - lease_reserve_ns(gap_ns));
     int64_t notice_ns = lease_notice_ns(lease_ns, keepalive_ns, heartbeat_ns, gap_ns);
     int64_t grace_ns = settings->grace_ns >= 0 ? settings->grace_ns : gap_ns;
     return (struct lease_times){.gap_ns = gap_ns,

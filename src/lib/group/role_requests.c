@@ -2,6 +2,7 @@
 #include "role_requests.h"
 
 #include "asyncactor/voting.h"
+#include "base/util/lease_times.h"
 #include "group.h"
 
 #include <stdio.h>
@@ -95,7 +96,7 @@ static void warn_of_long_action(struct actor *actor)
     }
     int64_t lease_ns = engine_lease_ns(actor->engine);
     int64_t keepalive_ns = actor->voting == NULL ? link_keepalive_ns(actor->link) : 0;
-    bool exceeds_lease = for_ns >= lease_ns - lease_ns / 50;
+    bool exceeds_lease = for_ns >= lease_less_margin_ns(lease_ns);
     bool exceeds_keepalive = keepalive_ns > 0 && for_ns >= keepalive_ns;
     if (!exceeds_lease && !exceeds_keepalive) {
         return;
