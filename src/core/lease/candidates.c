@@ -1,4 +1,18 @@
 // SPDX-License-Identifier: MIT
+// Decides which members may become the steady leader, and in which order (rule L2). Such a member
+// is a "candidate". Nobody assigns the order: each node computes its own rank, and standby.c turns
+// that into the time of its claim.
+//
+// The member list is [a b c d], and d has a higher `prefer`. The last heartbeat of the leader a
+// named b as its deputy, because a was about to hand over to b. With a gap of 1.5 s and a lease of
+// 10 s, if a fails after that heartbeat:
+//
+//   b   rank 0   claims after  8.5 s     the deputy is always first, and waits a gap less
+//   d   rank 1   claims after 10.375 s   a higher `prefer` comes before the order of the list
+//   c   rank 2   claims after 10.75 s
+//
+// Two more things keep a node from leading: it has no work for the role while another candidate
+// has, or it seems not to receive the channel that carries the heartbeats.
 #include "candidates.h"
 
 #include "core/base/effects.h"
@@ -17,13 +31,20 @@ bool has_requested_role(const struct engine *e, node_id id)
     return nodes_get(&e->nodes, id)->work == WORK_REQUESTED;
 }
 
-// A node is not a candidate if the transport reports it as present but it has never sent a message,
-// because it may have been started in listen-only mode (rule J1).
+// --- Who is a candidate --------------------------------------------------------------------------
+
+// Whether another node could lead, whatever work it has.
 static bool is_able(const struct node *node)
 {
-    bool only_listens = node->present && !node->heard;
-    return node->seen && !only_listens && !node->gone && node->one_way_ns == 0 &&
-           node->ready != READY_NO && !node->preference.never;
+    // It must be a member that receives the others' messages (rules H1, F6).
+    if (!node->seen || node->gone || node->one_way_ns != 0) {
+        return false;
+    }
+    // A node that the transport reports, but that has sent nothing, may only listen (rule J1).
+    if (node->present && !node->heard) {
+        return false;
+    }
+    return node->ready != READY_NO && !node->preference.never;
 }
 
 bool is_lease_candidate(const struct engine *e, node_id id)
@@ -46,36 +67,47 @@ bool may_succeed(const struct engine *e, node_id id)
     return id != SELF && is_lease_candidate(e, id) && !deputy_is_silent(e, id);
 }
 
-// Visits the members and possibly other nodes; `at` starts at 0. The member list is shorter than
-// the node table, and is used whenever it names all members.
+// --- The order of the candidates -----------------------------------------------------------------
+
+// Iterates over the members, and possibly other nodes; `at` starts at 0. The member list is shorter
+// than the node table, and is used whenever it names all members.
 static bool next_node(const struct engine *e, uint32_t *at, node_id *id)
 {
     bool is_listed = e->ranks.named == e->ranks.seen;
     if (*at >= (is_listed ? e->ranks.count : e->nodes.count)) {
         return false;
     }
-    *id = is_listed ? e->ranks.ids[(*at)++] : e->nodes.order[(*at)++];
+    *id = is_listed ? e->ranks.ids[*at] : e->nodes.order[*at];
+    (*at)++;
     return true;
 }
 
-// Members that are not listed yet follow by name, as the next member list will order them.
+// Whether the node `a` comes before `b`. A node's field `rank` is its position in the member list,
+// and 0 if it is not listed.
 static bool precedes(const struct engine *e, node_id a, node_id b)
 {
     const struct node *first = nodes_get(&e->nodes, a), *second = nodes_get(&e->nodes, b);
     if (first->preference.prefer != second->preference.prefer) {
         return first->preference.prefer > second->preference.prefer;
     }
-    if (first->rank != second->rank) {
-        return second->rank == 0 || (first->rank != 0 && first->rank < second->rank);
+    // Members that are not listed yet come last, and by name, as the next list will order them.
+    if (first->rank == second->rank) {
+        return name_compare(nodes_name(&e->nodes, a), nodes_name(&e->nodes, b)) < 0;
     }
-    return name_compare(nodes_name(&e->nodes, a), nodes_name(&e->nodes, b)) < 0;
+    if (first->rank == 0) {
+        return false;
+    }
+    return second->rank == 0 || first->rank < second->rank;
 }
 
 node_id best_member(const struct engine *e, bool (*qualifies)(const struct engine *, node_id))
 {
     node_id best = NODE_ABSENT, id = NODE_ABSENT;
     for (uint32_t at = 0; next_node(e, &at, &id);) {
-        if (qualifies(e, id) && (best == NODE_ABSENT || precedes(e, id, best))) {
+        if (!qualifies(e, id)) {
+            continue;
+        }
+        if (best == NODE_ABSENT || precedes(e, id, best)) {
             best = id;
         }
     }
@@ -87,8 +119,14 @@ node_id best_other_candidate(const struct engine *e)
     return best_member(e, may_succeed);
 }
 
-// Idle nodes stop being passive together when the last program fails, and learn that of each other
-// only later. They keep their order, so that they do not all claim at once.
+node_id best_deputy(const struct engine *e)
+{
+    return may_succeed(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
+}
+
+// Whether the node counts for this node's rank. When the last program fails, the idle nodes all
+// stop being passive, but learn that of each other only later. An idle node therefore counts
+// passive members too, so that they do not all claim at once.
 static bool may_claim(const struct engine *e, node_id id)
 {
     if (e->idleness.is_idle && e->idleness.has_met_program) {
@@ -97,18 +135,32 @@ static bool may_claim(const struct engine *e, node_id id)
     return is_lease_candidate(e, id);
 }
 
-uint32_t candidate_rank(const struct engine *e)
+static bool claims_before_self(const struct engine *e, node_id id)
 {
     const struct lease_waits *waits = &e->lease_waits;
-    uint32_t rank = 0;
-    node_id id = NODE_ABSENT;
-    if (waits->deputy == SELF || waits->resumer == SELF) {
+    // The order is for replacing the leader. After an outage, standby.c gives the previous leader,
+    // the `resumer`, a head start instead of a rank (rule L9).
+    if (id == SELF || id == waits->leader || id == waits->resumer) {
+        return false;
+    }
+    if (!may_claim(e, id)) {
+        return false;
+    }
+    return id == waits->deputy || precedes(e, id, SELF);
+}
+
+uint32_t candidate_rank(const struct engine *e)
+{
+    if (e->lease_waits.deputy == SELF || e->lease_waits.resumer == SELF) {
         return 0;
     }
+
+    uint32_t rank = 0;
+    node_id id = NODE_ABSENT;
     for (uint32_t at = 0; rank < CANDIDATE_RANK_MAX && next_node(e, &at, &id);) {
-        bool competes =
-            id != SELF && id != waits->leader && id != waits->resumer && may_claim(e, id);
-        rank += competes && (id == waits->deputy || precedes(e, id, SELF));
+        if (claims_before_self(e, id)) {
+            rank++;
+        }
     }
     return rank;
 }
@@ -118,8 +170,11 @@ int64_t preferred_joined_ns(const struct engine *e)
     int64_t joined_ns = LONG_AGO_NS;
     node_id id = NODE_ABSENT;
     for (uint32_t at = 0; next_node(e, &at, &id);) {
-        const struct node *node = may_succeed(e, id) ? nodes_get(&e->nodes, id) : NULL;
-        if (node != NULL && node->preference.prefer > e->config.preference.prefer) {
+        if (!may_succeed(e, id)) {
+            continue;
+        }
+        const struct node *node = nodes_get(&e->nodes, id);
+        if (node->preference.prefer > e->config.preference.prefer) {
             joined_ns = later(joined_ns, node->joined_ns);
         }
     }
@@ -127,6 +182,10 @@ int64_t preferred_joined_ns(const struct engine *e)
 }
 
 // --- Members without work (rule L2) --------------------------------------------------------------
+//
+// A "passive" node has no work for the role, and leads only if no candidate has any. An "idle"
+// node, such as an agent without a service, is passive only while it knows a program that has asked
+// for the role.
 
 static bool is_working_candidate(const struct engine *e, node_id id)
 {
@@ -143,6 +202,7 @@ bool must_give_way(const struct engine *e)
     return is_passive(e, SELF) && best_member(e, is_working_candidate) != NODE_ABSENT;
 }
 
+// Returns the work that this node announces if it is idle.
 static enum work idle_work(const struct engine *e)
 {
     if (e->idleness.has_met_program && best_member(e, is_program_candidate) != NODE_ABSENT) {
@@ -166,13 +226,18 @@ static enum work work_of(const struct engine *e, enum role_use use)
     return WORK_UNKNOWN;
 }
 
+static bool may_announce(const struct engine *e)
+{
+    return is_linked(e) && e->self.enabled;
+}
+
 void candidates_set_use(struct engine *e, enum role_use use, struct effects *fx)
 {
     struct node *self = nodes_get(&e->nodes, SELF);
     enum work before = self->work;
     e->idleness.is_idle = use == ROLE_USE_IDLE;
     self->work = (uint8_t)work_of(e, use);
-    if (self->work != before && is_linked(e) && e->self.enabled) {
+    if (self->work != before && may_announce(e)) {
         vers_send(e, fx);
     }
 }
@@ -184,7 +249,7 @@ void candidates_review_idleness(struct engine *e)
         return;
     }
     self->work = (uint8_t)idle_work(e);
-    if (is_linked(e) && e->self.enabled) {
+    if (may_announce(e)) {
         vers_introduce_soon(e);
     }
 }
@@ -205,8 +270,11 @@ void candidates_note_work(struct engine *e, node_id id, const struct message *m)
         node->work = WORK_REQUESTED;
         e->idleness.has_met_program = true;
     } else {
-        node->work = is_passive(e, SELF) ? WORK_SOME : WORK_UNKNOWN;
+        node->work = is_passive(e, SELF) ? WORK_SOME : WORK_UNKNOWN; // see must_give_way()
     }
+
+    // The sender needs to know of this node only if it is a candidate, and one of the two is
+    // passive.
     if (is_passive(e, id) == is_passive(e, SELF) || !is_lease_candidate(e, SELF)) {
         return;
     }
@@ -233,44 +301,55 @@ node_id candidate_with_other_voters(const struct engine *e)
 }
 
 // --- A blocked channel (rule L2) -----------------------------------------------------------------
+//
+// Member lists and lease messages share a channel, and beacons use another. Each turn holder must
+// publish a list in its turn (rule S2). A beacon without a list therefore suggests that the first
+// channel is blocked, and that this node would miss another leader's heartbeats too.
 
-// A member's missed member lists count towards the group's total until it has been silent for at
-// least this many periods. That is long enough for the total to exceed MISSED_LISTS_MAX when a
-// network fault blocks the lists of half the group.
+// A member's missed lists count towards the group's total until it has been silent for at least
+// this many periods. That is long enough for the total to exceed MISSED_LISTS_MAX when a network
+// fault blocks the lists of half the group.
 enum { TOTAL_PERIODS_MIN = 6 };
 
+// Whether the node takes turns, and has sent a message within so many periods.
 static bool is_active(const struct engine *e, const struct node *node, int64_t periods)
 {
-    return !node->gone && node->ready != READY_NO &&
-           e->now_ns - node->last_message_ns <= periods * beacon_period_ns(e);
+    if (node->gone || node->ready == READY_NO) {
+        return false;
+    }
+    return e->now_ns - node->last_message_ns <= periods * beacon_period_ns(e);
 }
 
-// Whether so many member lists failed to arrive that their channel seems blocked. Each turn holder
-// must publish one per turn. The result is true if one live member missed `turns` lists in a row,
-// or all members together missed more than MISSED_LISTS_MAX.
+// Whether one member's lists were missed in `turns` turns in a row, or those of all members
+// together in more than MISSED_LISTS_MAX.
 //
-// A member that gets no further turn cannot reset its count, so the count expires: after one round
-// of the ring, or after one period if only one list was missing.
-static bool has_missed_views(const struct engine *e, int turns)
+// A member that gets no further turn cannot reset its count, so the count expires when the member
+// has been silent for some periods.
+static bool has_missed_lists(const struct engine *e, int turns)
 {
-    int64_t round = params_ring_size(&e->params) + 1;
-    bool has_missed = false;
+    int64_t round_periods = params_ring_size(&e->params) + 1;
+    int64_t total_periods = later(round_periods, TOTAL_PERIODS_MIN);
+    if (e->now_ns - e->index.missed_ns > total_periods * beacon_period_ns(e)) {
+        return false;
+    }
+
     int total = 0;
-    // The members beyond a blocked channel expire (rule H5), and so are not in the member list.
-    bool is_recent =
-        e->now_ns - e->index.missed_ns <= later(round, TOTAL_PERIODS_MIN) * beacon_period_ns(e);
-    for (uint32_t i = 0; i < e->nodes.count && is_recent; i++) {
+    // The members beyond a blocked channel expire (rule H5), so the member list may lack them.
+    for (uint32_t i = 0; i < e->nodes.count; i++) {
         const struct node *node = nodes_get(&e->nodes, e->nodes.order[i]);
         if (node->missed_lists == 0) {
             continue;
         }
+        // A single missed list blocks a claim for only one period.
         bool is_single = turns == 1 && node->missed_lists == 1;
-        has_missed |= node->missed_lists >= turns && is_active(e, node, is_single ? 1 : round);
-        if (is_active(e, node, is_single ? 1 : later(round, TOTAL_PERIODS_MIN))) {
+        if (node->missed_lists >= turns && is_active(e, node, is_single ? 1 : round_periods)) {
+            return true;
+        }
+        if (is_active(e, node, is_single ? 1 : total_periods)) {
             total += node->missed_lists;
         }
     }
-    return has_missed || total > MISSED_LISTS_MAX;
+    return total > MISSED_LISTS_MAX;
 }
 
 // Whether the channel for member lists and heartbeats is probably blocked, so that this node must
@@ -279,7 +358,7 @@ static bool has_missed_views(const struct engine *e, int turns)
 // works, one missing list is enough, for one period.
 bool partition_is_likely(const struct engine *e)
 {
-    return !is_voting(e) && has_missed_views(e, e->epoch.of_heartbeats == 0 ? 1 : 2);
+    return !is_voting(e) && has_missed_lists(e, e->epoch.of_heartbeats == 0 ? 1 : 2);
 }
 
 // Whether the channel for member lists is certainly blocked, so that the steady leader must step
@@ -287,5 +366,5 @@ bool partition_is_likely(const struct engine *e)
 // about once an hour.
 bool partition_is_certain(const struct engine *e)
 {
-    return !is_voting(e) && has_missed_views(e, MISSED_LISTS_MAX);
+    return !is_voting(e) && has_missed_lists(e, MISSED_LISTS_MAX);
 }

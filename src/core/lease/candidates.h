@@ -18,6 +18,10 @@ node_id best_member(const struct engine *e, bool (*qualifies)(const struct engin
 // setting wins; in a tie, the node that is earlier in the member list.
 node_id best_other_candidate(const struct engine *e);
 
+// Returns the node that should take over from this leader: the target of a hand-over while that may
+// succeed it, and otherwise best_other_candidate().
+node_id best_deputy(const struct engine *e);
+
 enum { CANDIDATE_RANK_MAX = 16 };
 
 // Returns this node's rank in the failover order: the number of candidates that may claim the role

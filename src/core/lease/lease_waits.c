@@ -1,4 +1,18 @@
 // SPDX-License-Identifier: MIT
+// Decides how long this node must wait for the leases of other processes before it may lead (rules
+// L1, L5, L6). Each claim or heartbeat starts or extends a "wait" for its sender, and that sender's
+// `release` ends it. These waits are what keeps two nodes from leading at once.
+//
+// The gap is 1.5 s and the lease 10 s. The leader a names b as its deputy:
+//
+//    0.0 s   a sends a heartbeat, which lets it lead until 9.8 s.
+//    0.2 s   b reads it, and waits until 10.2 s. c reads it too, and waits until 11.7 s.
+//
+// The extra gap lets a heartbeat that a sends just before 9.8 s reach c in time. The deputy does
+// without it, so that it takes over sooner, and must confirm such a heartbeat instead (renewal.c).
+//
+// A node also waits for the successor that a leader has named, and after each connection for a
+// leader that it may have missed.
 #include "lease_waits.h"
 
 #include "core/base/lease_query.h"
@@ -18,8 +32,7 @@ void lease_waits_init(struct engine *e)
 {
     struct lease_waits *waits = &e->lease_waits;
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
-        struct lease_wait *wait = &e->lease_waits.items[i];
-        *wait = no_wait(NODE_ABSENT, SUCCESSOR_NONCE);
+        waits->items[i] = no_wait(NODE_ABSENT, SUCCESSOR_NONCE);
     }
     waits->overflow_ns = waits->resumed_ns = LONG_AGO_NS;
     waits->leader = waits->deputy = waits->resumer = NODE_ABSENT;
@@ -44,15 +57,19 @@ static struct lease_wait *find_or_add(struct engine *e, node_id who, uint64_t no
         if (wait->who == who && wait->nonce == nonce) {
             return wait;
         }
-        first = wait->end_ns < first->end_ns ? wait : first;
+        if (wait->end_ns < first->end_ns) {
+            first = wait;
+        }
     }
+
     e->lease_waits.overflow_ns = later(e->lease_waits.overflow_ns, first->end_ns);
     *first = no_wait(who, nonce);
     return first;
 }
 
-// Returns the lease duration given in a message. It is capped, so that one forged message cannot
-// leave the group without a leader for days.
+// Returns the time in a message's `for`, but at most the longest lease plus `extra_ns`. One forged
+// message could otherwise leave the group without a leader for days. The callers allow for a
+// millisecond, because `for` is rounded up.
 static int64_t span_ns(const struct engine *e, const struct message *m, int64_t extra_ns)
 {
     return earlier(m->lease.for_ms * NS_PER_MS, params_lease_ns(&e->params, 0) + extra_ns);
@@ -60,33 +77,48 @@ static int64_t span_ns(const struct engine *e, const struct message *m, int64_t 
 
 // --- Messages ----------------------------------------------------------------------------------
 
-// After a hand-over, other nodes do not claim the role, so that the chosen successor can take over.
-// This function ends that wait when a new leader sends its first heartbeat, or when the successor
-// declines or leaves (rule L5).
+// Whether the message ends a wait for a leader's named successor (rule L5).
+static bool ends_succession(const struct lease_wait *wait, node_id sender, const struct message *m)
+{
+    // A new leader has sent a heartbeat.
+    if (m->type == MESSAGE_BEAT) {
+        return m->epoch > wait->epoch;
+    }
+    // The successor declines, by responding to the `release` that has named it.
+    if (m->type == MESSAGE_RELEASE && sender == wait->who) {
+        return m->lease.heard == wait->seq && m->epoch == wait->epoch;
+    }
+    return false;
+}
+
 static void end_successor_waits(struct engine *e, node_id sender, const struct message *m)
 {
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
         struct lease_wait *wait = &e->lease_waits.items[i];
-        bool declines = m->type == MESSAGE_RELEASE && sender == wait->who &&
-                        m->lease.heard == wait->seq && m->epoch == wait->epoch;
-        bool is_followed = m->type == MESSAGE_BEAT && m->epoch > wait->epoch;
-        if (wait->nonce == SUCCESSOR_NONCE && (declines || is_followed)) {
+        if (wait->nonce == SUCCESSOR_NONCE && ends_succession(wait, sender, m)) {
             end_wait(e, wait);
         }
     }
 }
 
+// Extends the wait for the sender of a claim or heartbeat.
 static void lengthen(struct engine *e, struct lease_wait *wait, const struct message *m)
 {
+    struct node *node = nodes_get(&e->nodes, wait->who);
     int64_t length_ns = span_ns(e, m, NS_PER_MS);
-    bool is_deputy = name_equal(m->lease.deputy, e->config.name);
-    wait->end_ns = later(wait->end_ns, e->now_ns + length_ns + (is_deputy ? 0 : e->params.gap_ns));
+    int64_t end_ns = e->now_ns + length_ns;
+    if (!name_equal(m->lease.deputy, e->config.name)) {
+        end_ns += e->params.gap_ns;
+    }
+    wait->end_ns = later(wait->end_ns, end_ns);
     wait->is_leader = m->type == MESSAGE_BEAT;
-    nodes_get(&e->nodes, wait->who)->has_rejoined = false;
+    node->has_rejoined = false;
     e->lease_waits.length_ns = length_ns;
-    if (e->now_ns - e->params.gap_ns > wait->gone_ns || !nodes_get(&e->nodes, wait->who)->gone) {
-        // The sender is alive after all: it sent this message after it was reported as gone, or it
-        // has returned (rule H1). A node that was stalled reads all that within one gap.
+
+    // A report that the sender is gone is void if the sender has sent this message after it, or has
+    // returned (rules L6, H1). The second test is for a node that was stalled, and reads the
+    // report, the return and this message within one gap.
+    if (e->now_ns - e->params.gap_ns > wait->gone_ns || !node->gone) {
         wait->gone_ns = NEVER;
     }
 }
@@ -98,11 +130,13 @@ bool lease_waits_received(struct engine *e, node_id sender, const struct message
     if (m->lease.seq <= wait->seq) {
         return false;
     }
+
     wait->seq = m->lease.seq;
     wait->epoch = m->epoch;
     if (m->type == MESSAGE_RELEASE) {
         end_wait(e, wait);
     } else if (m->type == MESSAGE_WAIT) {
+        // A third node passes the rest of its own wait on to a newcomer, with the extra gap.
         int64_t end_ns = e->now_ns + span_ns(e, m, e->params.gap_ns + NS_PER_MS);
         wait->end_ns = later(wait->end_ns, end_ns);
     } else {
@@ -111,8 +145,6 @@ bool lease_waits_received(struct engine *e, node_id sender, const struct message
     return true;
 }
 
-// Records the heartbeat's sender as the leader. Since the leader is now known, this also shortens
-// the precautionary wait that follows a reconnect.
 bool lease_waits_follow(struct engine *e, node_id sender, const struct message *heartbeat)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -121,11 +153,13 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
         return false; // the sender has lost to another leader and is about to step down (rule L4)
     }
     bool is_new = !is_same || heartbeat->epoch != waits->leader_epoch;
+
     node_id deputy = nodes_find(&e->nodes, heartbeat->lease.deputy);
     waits->leader = sender;
     waits->leader_nonce = heartbeat->nonce;
     waits->leader_epoch = heartbeat->epoch;
     waits->deputy = deputy != NODE_UNKNOWN ? deputy : NODE_ABSENT;
+    // The leader is known now, so the wait after a connection shrinks to three gaps (rule L1).
     waits->resumer = NODE_ABSENT;
     waits->missed_length_ns = 0;
     return is_new;
@@ -150,7 +184,9 @@ void lease_waits_for_successor(struct engine *e, node_id successor, const struct
     if (successor == SELF) {
         return;
     }
+
     struct lease_wait *wait = find_or_add(e, successor, SUCCESSOR_NONCE);
+    // A copy of the same `release` does not restart the wait.
     if (wait->seq != release->lease.seq || wait->epoch != release->epoch) {
         wait->seq = release->lease.seq;
         wait->epoch = release->epoch;
@@ -171,13 +207,21 @@ void lease_waits_lapse(struct engine *e)
     e->lease_waits.resumer = SELF;
 }
 
+// Whether a report about the process `incarnation` of the wait's node concerns this wait.
+static bool is_about(const struct lease_wait *wait, uint64_t incarnation)
+{
+    // The report names no process, or the wait does not.
+    if (incarnation == 0 || wait->nonce == SUCCESSOR_NONCE) {
+        return true;
+    }
+    return wait->nonce == incarnation;
+}
+
 void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
 {
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
         struct lease_wait *wait = &e->lease_waits.items[i];
-        bool is_meant =
-            incarnation == 0 || wait->nonce == SUCCESSOR_NONCE || wait->nonce == incarnation;
-        if (wait->who == id && is_meant && wait->end_ns > e->now_ns) {
+        if (wait->who == id && is_about(wait, incarnation) && wait->end_ns > e->now_ns) {
             wait->gone_ns = e->now_ns;
         }
     }
@@ -185,35 +229,44 @@ void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
 
 // --- Disconnects and reconnects ------------------------------------------------------------------
 
-// Starts a wait during which this node must not lead, because another node may have obtained a
-// lease while messages were being lost. That lease is assumed to be as long as the last known one,
-// but no longer than the keepalive timeout (rule J3).
+// Another node may have obtained a lease while messages were being lost, so this node assumes a
+// length for that lease, and waits for it (rule L1).
 void lease_waits_resume(struct engine *e)
 {
     struct lease_waits *waits = &e->lease_waits;
-    int64_t keepalive_ns = e->config.keepalive_ns > 0 ? e->config.keepalive_ns : NEVER;
+    // The votes exclude a leader that this node has missed, so only its first connection starts a
+    // wait (rule U1).
     if (is_voting(e) && waits->resumed_ns != LONG_AGO_NS) {
-        return; // the votes exclude a leader that this node has missed (rule U1)
+        return;
     }
+
     waits->resumed_ns = e->now_ns;
-    waits->missed_length_ns = earlier(waits->length_ns, keepalive_ns);
     if (trusts_only_lease(e)) {
-        // An unknown leader is assumed to have this node's lease, but may have a longer keepalive
-        // (rule L1).
+        // With `hold`, the unknown leader is assumed to have at least this node's lease, and may
+        // have a longer keepalive.
         waits->missed_length_ns = later(waits->length_ns, lease_length_ns(e));
+    } else if (e->config.keepalive_ns > 0) {
+        // A leader that is cut off stops after a keepalive at the latest (rule J3).
+        waits->missed_length_ns = earlier(waits->length_ns, e->config.keepalive_ns);
+    } else {
+        waits->missed_length_ns = waits->length_ns;
     }
 }
 
-// Whether the last leader may still be alive and only the broker has failed. That leader then gets
-// the first chance to lead after the reconnect (rule L9). A very recent report that it is gone does
-// not rule it out, because a broker may send one while shutting down. Nor does its lease expiring
-// while the broker hangs.
+// Whether the last leader may still be alive, and only the broker has failed. That leader then gets
+// the first chance to lead after the reconnection (rule L9).
 static bool leader_may_resume(const struct engine *e)
 {
-    node_id leader = e->lease_waits.leader;
-    const struct node *node = leader != NODE_ABSENT ? nodes_get(&e->nodes, leader) : NULL;
-    return node != NULL && !node->has_left && node->ready != READY_NO &&
-           (!node->gone || e->now_ns - node->gone_ns < e->params.gap_ns);
+    if (e->lease_waits.leader == NODE_ABSENT) {
+        return false;
+    }
+    const struct node *node = nodes_get(&e->nodes, e->lease_waits.leader);
+    if (node->has_left || node->ready == READY_NO) {
+        return false;
+    }
+    // A very recent report that it is gone does not rule it out, because a broker may send one
+    // while it shuts down.
+    return !node->gone || e->now_ns - node->gone_ns < e->params.gap_ns;
 }
 
 // Forgets the leader when this node disconnects, so that the missing heartbeats are not mistaken
@@ -221,33 +274,53 @@ static bool leader_may_resume(const struct engine *e)
 void lease_waits_link_down(struct engine *e, bool was_leader)
 {
     struct lease_waits *waits = &e->lease_waits;
-    if (was_leader || leader_may_resume(e)) {
-        waits->resumer = was_leader ? SELF : waits->leader;
+    if (was_leader) {
+        waits->resumer = SELF;
+    } else if (leader_may_resume(e)) {
+        waits->resumer = waits->leader;
     }
+
     waits->leader = waits->deputy = NODE_ABSENT;
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
-        struct lease_wait *wait = &e->lease_waits.items[i];
-        wait->is_leader = false;
+        waits->items[i].is_leader = false;
     }
 }
 
 // --- Queries -----------------------------------------------------------------------------------
 
+// Whether a claimant may ignore this wait.
+static bool may_skip(const struct engine *e, const struct lease_wait *wait, bool is_forced)
+{
+    // A forced claim does not wait for a process that is reported as gone (rule L6).
+    if (is_forced && wait->gone_ns != NEVER) {
+        return true;
+    }
+    // Nobody waits for a named successor that has left the group (rule L5).
+    return wait->nonce == SUCCESSOR_NONCE && nodes_get(&e->nodes, wait->who)->has_left;
+}
+
+// Returns when all waits but `except`, which may be NULL, will have ended.
 static int64_t end_without_ns(const struct engine *e, bool is_forced,
                               const struct lease_wait *except)
 {
     const struct lease_waits *waits = &e->lease_waits;
     int64_t gap_ns = e->params.gap_ns;
+
+    // The wait after a connection assumes at least the shortest lease, which is two gaps.
     int64_t end_ns = waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + gap_ns;
-    end_ns = is_voting(e) ? later(end_ns, e->promise.first_ns) : end_ns;
+    // A voter that has just started cannot even vote for itself (rule U2).
+    if (is_voting(e)) {
+        end_ns = later(end_ns, e->promise.first_ns);
+    }
+
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
-        const struct lease_wait *wait = &e->lease_waits.items[i];
-        bool is_left_out = except != NULL && except - waits->items == i;
-        if (wait->end_ns <= end_ns || is_left_out || (is_forced && wait->gone_ns != NEVER)) {
+        const struct lease_wait *wait = &waits->items[i];
+        if (wait == except || wait->end_ns <= end_ns) {
             continue;
         }
-        bool has_left = wait->nonce == SUCCESSOR_NONCE && nodes_get(&e->nodes, wait->who)->has_left;
-        end_ns = has_left ? end_ns : wait->end_ns;
+        if (!may_skip(e, wait, is_forced)) {
+            end_ns = wait->end_ns;
+        }
     }
     return later(end_ns, waits->overflow_ns);
 }
@@ -266,9 +339,11 @@ const struct lease_wait *lease_waits_leader(const struct engine *e)
 {
     const struct lease_waits *waits = &e->lease_waits;
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
-        const struct lease_wait *wait = &e->lease_waits.items[i];
-        if (wait->who == waits->leader && wait->nonce == waits->leader_nonce && wait->is_leader &&
-            wait->end_ns > e->now_ns && wait->gone_ns == NEVER) {
+        const struct lease_wait *wait = &waits->items[i];
+        if (wait->who != waits->leader || wait->nonce != waits->leader_nonce) {
+            continue;
+        }
+        if (wait->is_leader && wait->end_ns > e->now_ns && wait->gone_ns == NEVER) {
             return wait;
         }
     }
@@ -278,27 +353,53 @@ const struct lease_wait *lease_waits_leader(const struct engine *e)
 int64_t lease_waits_leader_until_ns(const struct engine *e)
 {
     const struct lease_wait *wait = lease_waits_leader(e);
-    int64_t extra_ns = e->lease_waits.deputy == SELF ? 0 : e->params.gap_ns;
-    return wait != NULL ? wait->end_ns - extra_ns : 0;
+    if (wait == NULL) {
+        return 0;
+    }
+    // Only the deputy's wait lacks the extra gap.
+    return e->lease_waits.deputy == SELF ? wait->end_ns : wait->end_ns - e->params.gap_ns;
 }
+
+// --- A leader that falls silent (rule L1) --------------------------------------------------------
 
 int64_t lease_waits_timeout_ns(const struct engine *e)
 {
     int64_t at_ns = NEVER;
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
         const struct lease_wait *wait = &e->lease_waits.items[i];
-        at_ns = wait->is_leader ? earlier(at_ns, wait->end_ns) : at_ns;
+        if (wait->is_leader) {
+            at_ns = earlier(at_ns, wait->end_ns);
+        }
     }
     return at_ns;
 }
 
-// Whether any message or acknowledgement has arrived since `since_ns`. If not, the fault may be in
-// this node's own connection rather than at the leader. Always true for a transport without
-// acknowledgements.
+// Whether a message has arrived, or a packet that was sent has been acknowledged, more than half a
+// gap after `since_ns`. Always true for a transport without acknowledgements.
 static bool link_has_worked(const struct engine *e, int64_t since_ns)
 {
     int64_t worked_ns = later(e->own_turn.acked_ns, e->index.heard_ns);
     return e->config.keepalive_ns == 0 || worked_ns > since_ns + e->params.gap_ns / 2;
+}
+
+// Whether the leader has probably failed, now that the wait for it has run out.
+static bool leader_has_failed(const struct engine *e, const struct lease_wait *wait)
+{
+    const struct node *node = nodes_get(&e->nodes, wait->who);
+    // A leader that has reconnected lost its role in the outage, so no heartbeat is due from it.
+    if (node->has_rejoined && node->present) {
+        return false;
+    }
+    // It has only just sent another message.
+    if (e->now_ns - node->last_message_ns < e->params.gap_ns) {
+        return false;
+    }
+    // Another process has that name by now, which may be this one.
+    if (wait->who == SELF || node->incarnation != wait->nonce) {
+        return false;
+    }
+    // If nothing else has arrived either, the fault may be in this node's own connection.
+    return link_has_worked(e, node->last_message_ns);
 }
 
 node_id lease_waits_take_timed_out(struct engine *e)
@@ -306,17 +407,8 @@ node_id lease_waits_take_timed_out(struct engine *e)
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
         struct lease_wait *wait = &e->lease_waits.items[i];
         if (wait->is_leader && wait->end_ns <= e->now_ns) {
-            const struct node *node = nodes_get(&e->nodes, wait->who);
             wait->is_leader = false;
-            // A leader that has reconnected lost its role in the outage, so no heartbeat is due
-            // from it.
-            if (node->has_rejoined && node->present) {
-                return NODE_ABSENT;
-            }
-            bool is_silent = e->now_ns - node->last_message_ns >= e->params.gap_ns;
-            bool is_same = wait->who != SELF && node->incarnation == wait->nonce;
-            return is_silent && is_same && link_has_worked(e, node->last_message_ns) ? wait->who
-                                                                                     : NODE_ABSENT;
+            return leader_has_failed(e, wait) ? wait->who : NODE_ABSENT;
         }
     }
     return NODE_ABSENT;
