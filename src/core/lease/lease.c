@@ -1,4 +1,29 @@
 // SPDX-License-Identifier: MIT
+// Decides when this node becomes the steady leader, and when it stops being it (rules L2, L4 to L7,
+// L9). standby.c starts a claim, and renewal.c sends the messages that keep the lease alive. The
+// node passes through these states:
+//
+//   IDLE       It follows another leader, or there is none.
+//   CLAIMING   It has claimed the role, and waits for objections.
+//   LEADING    It has the role. The application has received the event `steady`.
+//   STOPPING   It has stepped down, but renews the lease until the application's work has stopped.
+//   LAPSING    It has lost the role, and lets the lease run out unless that work stops sooner.
+//
+// The last two occur only if the application has asked to "retain" the lease (rule L7).
+//
+// A claim, with a gap of 1.5 s and a lease of 10 s. The leader a has fallen silent:
+//
+//    0.0 s   b reads the last heartbeat of a, which names b as deputy. So b waits until 10 s.
+//    8.5 s   b claims the role. Every node that reads the claim now waits for b too.
+//   10.0 s   The claim is a gap old, so b would have read any earlier one of a rival. b leads.
+//
+// A hand-over from a to b, on request, where a retains the lease:
+//
+//    0.0 s   a names b as deputy in a heartbeat, and asks for a confirmation.
+//    0.1 s   b has confirmed. a steps down, and is STOPPING.
+//    4.0 s   The work has stopped. a asks b to confirm once more.
+//    4.1 s   b has confirmed, and a sends a `release` that names b as its successor. All other
+//            nodes now wait for b, so b claims and leads without waiting a gap.
 #include "lease.h"
 
 #include "ballots.h"
@@ -17,33 +42,63 @@
 
 static const struct renewal no_renewal = {.sent_ns = NEVER, .deputy = NODE_ABSENT};
 
-static void reset(struct engine *e)
+void renewal_reset(struct engine *e)
 {
     struct lease *lease = &e->lease;
-    deputy_reset(e);
-    ballots_clear(e);
-    promise_released(e, e->config.nonce, NEVER);
-    lease->state = LEASE_IDLE;
     lease->counted = lease->oldest = lease->newest = no_renewal;
-    lease->successor = lease->confirmed_by = NODE_ABSENT;
-    lease->send_ns = lease->confirm_by_ns = lease->release_ns = lease->overtake_ns = NEVER;
+    lease->send_ns = NEVER;
+    lease->confirmed_by = NODE_ABSENT;
     lease->confirmed_ns = LONG_AGO_NS;
-    lease->reported_ns = 0;
 }
 
-void lease_init(struct engine *e)
+void renewal_init(struct engine *e)
 {
-    reset(e);
-    e->lease.sent_ns = e->lease.alone_ns = e->lease.unheard_ns = LONG_AGO_NS;
-    e->lease.linger_ns = NEVER;
+    e->lease.sent_ns = LONG_AGO_NS;
 }
 
+// --- Times ---------------------------------------------------------------------------------------
+
+// Returns the time between a claimant's claims, and between a leader's urgent heartbeats.
 static int64_t repeat_ns(const struct engine *e)
 {
     return e->params.gap_ns / 8;
 }
 
-// --- Sending -----------------------------------------------------------------------------------
+// Returns the time after which a heartbeat is repeated that has asked for a confirmation, but is
+// not urgent (rules L4, L11).
+static int64_t ask_again_ns(const struct engine *e)
+{
+    return e->params.gap_ns / 2;
+}
+
+int64_t renewal_interval_ns(const struct engine *e)
+{
+    int64_t length_ns = lease_length_ns(e);
+    if (is_voting(e)) {
+        return params_voting_heartbeat_ns(&e->params, length_ns);
+    }
+
+    int64_t usual_ns = params_heartbeat_ns(&e->params, length_ns);
+    // An application retains the lease because work depends on it (rule L7), and a short stall must
+    // not stop that work.
+    if (e->lease.retains) {
+        return earlier(usual_ns, length_ns - lease_reserve_ns(e->params.gap_ns));
+    }
+    return usual_ns;
+}
+
+uint32_t renewal_length_ms(const struct engine *e)
+{
+    return (uint32_t)((lease_length_ns(e) + NS_PER_MS - 1) / NS_PER_MS);
+}
+
+// Returns the end of the lease that a renewal sent at `sent_ns` gives.
+static int64_t end_ns(const struct engine *e, int64_t sent_ns)
+{
+    return sent_ns + lease_less_margin_ns(lease_length_ns(e));
+}
+
+// --- Sending -------------------------------------------------------------------------------------
 
 // Starts an outgoing lease message with the next sequence number. That number is derived from the
 // clock, so that it keeps growing when the same process leaves the group and joins again.
@@ -52,11 +107,13 @@ static struct message *send_message(struct engine *e, enum message_type type, st
     struct message *m = emit_send(e, fx, type);
     e->lease.seq = later(e->lease.seq + 1, e->now_ns / NS_PER_MS);
     e->lease.sent_ns = e->now_ns;
+
     m->nonce = e->config.nonce;
     m->epoch = e->lease.epoch;
     m->lease.seq = e->lease.seq;
     m->lease.voters = voters_hash(e);
     epoch_seen(e, m);
+    // Every lease message also serves the detection of dead members (rules H5, H6).
     liveness_complete(e, m);
     silence_complete(e, m);
     return m;
@@ -67,8 +124,8 @@ struct message *lease_send_release(struct engine *e, struct effects *fx)
     return send_message(e, MESSAGE_RELEASE, fx);
 }
 
-// The message has no epoch, so that no claimant yields to it, and it does not delay this node's own
-// claim.
+// The message has no epoch, so that no claimant yields to it. It leaves `sent_ns` as it is, so that
+// it does not delay this node's own claim.
 struct message *lease_send_member_heartbeat(struct engine *e, struct effects *fx)
 {
     int64_t sent_ns = e->lease.sent_ns;
@@ -78,27 +135,19 @@ struct message *lease_send_member_heartbeat(struct engine *e, struct effects *fx
     return m;
 }
 
-static uint32_t length_ms(const struct engine *e)
-{
-    return (uint32_t)((lease_length_ns(e) + NS_PER_MS - 1) / NS_PER_MS);
-}
-
-// The end of a lease that is renewed at `sent_ns`, less 2 % for clock drift (rule L3).
-static int64_t end_ns(const struct engine *e, int64_t sent_ns)
-{
-    int64_t length_ns = lease_length_ns(e);
-    return sent_ns + lease_less_margin_ns(length_ns);
-}
-
-// Records a lease renewal that has just been sent. Of the renewals that await acknowledgement, only
-// the oldest and the newest are stored. Keeping the oldest ensures that the lease is extended even
-// if new renewals are sent faster than they are acknowledged.
+// Records a renewal that has just been sent. Of those that do not count yet, only the oldest and
+// the newest are stored. The oldest extends the lease even if new ones are sent faster than they
+// are acknowledged.
 static void note_renewal(struct engine *e, node_id deputy, bool is_late)
 {
     struct lease *lease = &e->lease;
-    lease->newest = (struct renewal){e->now_ns,  end_ns(e, e->now_ns), e->params.gap_ns,
-                                     lease->seq, lease->epoch,         deputy,
-                                     is_late};
+    lease->newest = (struct renewal){.sent_ns = e->now_ns,
+                                     .end_ns = end_ns(e, e->now_ns),
+                                     .gap_ns = e->params.gap_ns,
+                                     .seq = lease->seq,
+                                     .epoch = lease->epoch,
+                                     .deputy = deputy,
+                                     .is_late = is_late};
     if (lease->oldest.sent_ns == NEVER) {
         lease->oldest = lease->newest;
     }
@@ -107,85 +156,327 @@ static void note_renewal(struct engine *e, node_id deputy, bool is_late)
 static void send_claim(struct engine *e, struct effects *fx)
 {
     struct message *m = send_message(e, MESSAGE_CLAIM, fx);
-    m->lease.for_ms = length_ms(e);
+    m->lease.for_ms = renewal_length_ms(e);
     m->lease.forced = e->lease.is_forced;
     note_renewal(e, NODE_ABSENT, false);
     e->lease.send_ns = e->now_ns + repeat_ns(e);
+
     if (is_voting(e)) {
+        // A claimant repeats its claim as soon as it can vote for itself (rule U3).
         int64_t free_ns = promise_free_ns(e, e->config.nonce);
-        e->lease.send_ns = earlier(e->lease.send_ns, free_ns > e->now_ns ? free_ns : NEVER);
+        if (free_ns > e->now_ns) {
+            e->lease.send_ns = earlier(e->lease.send_ns, free_ns);
+        }
         ballots_open(e, m);
     }
 }
 
-static node_id choose_deputy(const struct engine *e)
+void renewal_start_claim(struct engine *e, struct effects *fx)
 {
-    return may_succeed(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
+    // The attempt is given up unless a claim counts within one lease.
+    e->lease.counted.end_ns = end_ns(e, e->now_ns);
+    send_claim(e, fx);
 }
 
+// Whether this leader waits for a confirmation before it steps down or releases (rules L5, L11).
 static bool is_handing_over(const struct engine *e)
 {
     return e->lease.confirm_by_ns != NEVER || e->lease.release_ns != NEVER;
 }
 
-// Returns the node that the next heartbeat names. A leader without backing names a member that can
-// confirm, even one that cannot lead (rule L4).
+// Returns the node that the next heartbeat names as deputy, or NODE_ABSENT.
 static node_id node_to_name(const struct engine *e)
 {
-    node_id deputy = choose_deputy(e);
-    if (!support_is_wanted(e) || is_handing_over(e) || deputy_check_is_due(e, deputy)) {
+    node_id deputy = best_deputy(e);
+    // Only the named node confirms, and these two need the real deputy's confirmation.
+    if (is_handing_over(e) || deputy_check_is_due(e, deputy)) {
         return deputy;
     }
-    return support_choose_member(e, deputy);
+    // A leader without backing names a member that can confirm, even one that cannot lead (L4).
+    if (support_is_wanted(e)) {
+        return support_choose_member(e, deputy);
+    }
+    return deputy;
 }
 
-// Whether the lease is so close to its end that a heartbeat sent now might arrive too late to stop
-// the deputy from taking over (rule L3). If the gap has grown, the previous gap applies, because
-// the lease was sized for it.
+// Whether a heartbeat that is sent now might reach the deputy after its wait has ended. Every other
+// node waits a gap longer (rule L1).
 static bool is_late(const struct engine *e)
 {
     const struct renewal *counted = &e->lease.counted;
+    if (counted->deputy == NODE_ABSENT) {
+        return false;
+    }
+    // If the gap has grown, the previous one applies, because the lease was sized for it.
     int64_t gap_ns = earlier(counted->gap_ns, e->params.gap_ns);
-    return counted->deputy != NODE_ABSENT && e->now_ns > counted->end_ns - gap_ns;
+    return e->now_ns > counted->end_ns - gap_ns;
 }
 
-// Returns the time between regular heartbeats. While work depends on the role, enough of the lease
-// is always left to outlast a stall of 4/3 gap and then renew in time (rule L3).
-static int64_t interval_ns(const struct engine *e)
+// Whether a heartbeat that is not urgent asks `deputy` for a confirmation.
+static bool asks_deputy(const struct engine *e, node_id deputy)
 {
-    int64_t length_ns = lease_length_ns(e), usual_ns = params_heartbeat_ns(&e->params, length_ns);
-    int64_t reserve_ns = lease_reserve_ns(e->params.gap_ns);
-    if (is_voting(e)) {
-        return params_voting_heartbeat_ns(&e->params, length_ns);
+    if (deputy == NODE_ABSENT) {
+        return false;
     }
-    return e->lease.retains ? earlier(usual_ns, length_ns - reserve_ns) : usual_ns;
+    return support_is_wanted(e) || deputy_check_is_due(e, deputy);
+}
+
+// Opens the count of a heartbeat's votes, and adds the keys that the voters need (rules U3 to U8).
+static void add_voting_keys(struct engine *e, struct message *heartbeat)
+{
+    ballots_open(e, heartbeat);
+    bool is_testing = e->proof.phase == PROOF_TAKING || e->proof.phase == PROOF_HOLDING;
+    heartbeat->lease.witness = uses_witness(e) && (e->ballots.needs_witness || is_testing);
+    heartbeat->lease.proof = proof_flags(e);
+    heartbeat->lease.unsafe = unsafe_flags(e);
 }
 
 static void send_heartbeat(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
     bool late = is_late(e);
-    node_id deputy = late ? lease->counted.deputy : node_to_name(e);
-    struct message *m = send_message(e, MESSAGE_BEAT, fx);
-    m->lease.for_ms = length_ms(e);
-    m->lease.deputy = deputy != NODE_ABSENT ? nodes_name(&e->nodes, deputy) : NAME_NONE;
     bool is_urgent = late || is_handing_over(e);
-    bool seeks_backing = support_is_wanted(e) && deputy != NODE_ABSENT;
-    m->lease.confirm = is_urgent || seeks_backing || deputy_check_is_due(e, deputy);
-    note_renewal(e, deputy, late);
-    support_describe(e, m);
+    // A late heartbeat needs the confirmation of the node whose wait is about to end.
+    node_id deputy = late ? lease->counted.deputy : node_to_name(e);
+
+    struct message *m = send_message(e, MESSAGE_BEAT, fx);
+    m->lease.for_ms = renewal_length_ms(e);
+    m->lease.deputy = deputy != NODE_ABSENT ? nodes_name(&e->nodes, deputy) : NAME_NONE;
+    m->lease.confirm = is_urgent || asks_deputy(e, deputy); // the protocol's key `late`
     m->lease.passive = is_passive(e, SELF);
     m->lease.work = has_requested_role(e, SELF);
+    support_describe(e, m);
+    note_renewal(e, deputy, late);
     if (is_voting(e)) {
-        ballots_open(e, m);
-        bool is_testing = e->proof.phase == PROOF_TAKING || e->proof.phase == PROOF_HOLDING;
-        m->lease.witness = uses_witness(e) && (e->ballots.needs_witness || is_testing);
-        m->lease.proof = proof_flags(e);
-        m->lease.unsafe = unsafe_flags(e);
+        add_voting_keys(e, m);
     }
     deputy_named(e, deputy, m->lease.confirm);
-    int64_t most_ns = is_urgent ? repeat_ns(e) : m->lease.confirm ? e->params.gap_ns / 2 : NEVER;
-    lease->send_ns = e->now_ns + earlier(interval_ns(e), most_ns);
+
+    int64_t wait_ns = renewal_interval_ns(e);
+    if (is_urgent) {
+        wait_ns = earlier(wait_ns, repeat_ns(e));
+    } else if (m->lease.confirm) {
+        wait_ns = earlier(wait_ns, ask_again_ns(e));
+    }
+    lease->send_ns = e->now_ns + wait_ns;
+}
+
+// --- Which renewals count ------------------------------------------------------------------------
+
+static bool has_left_host(const struct engine *e, const struct renewal *renewal)
+{
+    // A server's acknowledgement covers all earlier packets (rule J3).
+    if (e->config.keepalive_ns > 0) {
+        return e->own_turn.acked_ns >= renewal->sent_ns;
+    }
+    // Without a server, the transport may report each packet that the kernel has accepted. A late
+    // heartbeat needs no such report, because it needs the deputy's confirmation.
+    if (e->config.reports_sends && !renewal->is_late) {
+        return e->own_turn.acked_ns == renewal->sent_ns;
+    }
+    return true;
+}
+
+static bool counts(const struct engine *e, const struct renewal *renewal)
+{
+    if (renewal->sent_ns == NEVER || !has_left_host(e, renewal)) {
+        return false;
+    }
+    if (renewal->is_late) {
+        return e->lease.confirmed_by == renewal->deputy && e->lease.confirmed_seq >= renewal->seq;
+    }
+    return true;
+}
+
+// Extends the lease by a renewal that counts. The deputy that it names must from now on confirm any
+// late heartbeat.
+static void apply_renewal(struct engine *e, struct renewal renewal)
+{
+    struct lease *lease = &e->lease;
+    // The first one that counts replaces the limit of the attempt. No later one shortens the lease.
+    if (renewal.end_ns >= lease->counted.end_ns || lease->counted.sent_ns == NEVER) {
+        lease->counted = renewal;
+    }
+    lease->counted.epoch = renewal.epoch;
+    lease->oldest = renewal.seq == lease->newest.seq ? no_renewal : lease->newest;
+
+    // A late heartbeat that counts needs no further repeats, unless a hand-over does.
+    if (renewal.is_late && lease->confirm_by_ns == NEVER) {
+        lease->send_ns = renewal.sent_ns + renewal_interval_ns(e);
+    }
+}
+
+// Extends the lease by the newest renewal that has enough votes (rule U3).
+static void count_votes(struct engine *e)
+{
+    struct lease *lease = &e->lease;
+    int at = ballots_newest_counted(e);
+    if (at < 0 || e->ballots.seqs[at] <= lease->counted.seq) {
+        return;
+    }
+
+    int64_t sent_ns = e->ballots.sent_ns[at];
+    int64_t new_end_ns = end_ns(e, sent_ns);
+    if (lease->counted.sent_ns != NEVER) {
+        new_end_ns = later(new_end_ns, lease->counted.end_ns);
+    }
+    // The entry names no deputy, so that no later heartbeat is late.
+    lease->counted = (struct renewal){.sent_ns = sent_ns,
+                                      .end_ns = new_end_ns,
+                                      .seq = e->ballots.seqs[at],
+                                      .epoch = lease->epoch,
+                                      .deputy = NODE_ABSENT};
+}
+
+void renewal_count(struct engine *e)
+{
+    const struct lease *lease = &e->lease;
+    if (is_voting(e)) {
+        count_votes(e);
+        return;
+    }
+    if (lease->oldest.sent_ns == NEVER) {
+        return; // all renewals have counted
+    }
+    if (counts(e, &lease->newest)) {
+        apply_renewal(e, lease->newest);
+    } else if (counts(e, &lease->oldest)) {
+        apply_renewal(e, lease->oldest);
+    }
+}
+
+// --- Confirmations -------------------------------------------------------------------------------
+
+// Cancels the repeat that was planned in case the newest heartbeat stays unconfirmed (rule L11).
+// Call before the confirmation is recorded.
+static void cancel_repeat(struct engine *e, node_id sender, const struct message *confirmation)
+{
+    struct lease *lease = &e->lease;
+    const struct renewal *newest = &lease->newest;
+    if (is_voting(e)) {
+        return;
+    }
+    if (sender != newest->deputy || confirmation->lease.heard != newest->seq) {
+        return;
+    }
+    // The heartbeat after a term's first confirmation shows the backing to a rival (rule L4). So
+    // the repeat stays unless this leader had backing before it sent the newest heartbeat.
+    if (!support_is_backed(e) || lease->confirmed_ns >= newest->sent_ns) {
+        return;
+    }
+    // A heartbeat that is due sooner has another purpose, such as the response to an `init`.
+    if (lease->send_ns == newest->sent_ns + ask_again_ns(e)) {
+        lease->send_ns = newest->sent_ns + renewal_interval_ns(e);
+    }
+}
+
+void renewal_confirmed(struct engine *e, node_id sender, const struct message *confirmation)
+{
+    struct lease *lease = &e->lease;
+    cancel_repeat(e, sender, confirmation);
+
+    // One member's confirmations may arrive out of order.
+    int64_t seq = confirmation->lease.heard;
+    if (sender == lease->confirmed_by) {
+        seq = later(seq, lease->confirmed_seq);
+    }
+    lease->confirmed_seq = seq;
+    lease->confirmed_by = sender;
+    lease->confirmed_ns = e->now_ns;
+    deputy_confirmed(e, sender, confirmation->lease.for_ms * NS_PER_MS);
+}
+
+void renewal_refresh_backing(struct engine *e)
+{
+    if (support_is_backed(e)) {
+        e->lease.confirmed_ns = e->now_ns;
+    }
+}
+
+// --- Shortening the lease ------------------------------------------------------------------------
+
+void renewal_cut_lease(struct engine *e, int64_t limit_ns)
+{
+    e->lease.counted.end_ns = earlier(lease_until_ns(e), limit_ns);
+}
+
+// A new connection counts as an acknowledgement of all that was sent until then. Renewals that have
+// not counted may have been lost, so they are forgotten, and the next one is not sent at this very
+// time.
+void renewal_link_down(struct engine *e)
+{
+    e->lease.oldest = e->lease.newest = no_renewal;
+    e->lease.send_ns = e->now_ns + 1;
+}
+
+// Shortens this node's lease to the longest that the new parameters allow, because other nodes no
+// longer wait beyond that (rule L1).
+void lease_params_changed(struct engine *e)
+{
+    struct lease *lease = &e->lease;
+    int64_t longest_ns = params_lease_ns(&e->params, 0);
+    int64_t limit_ns = e->now_ns + longest_ns * (LEASE_MARGIN_DIVISOR - 1) / LEASE_MARGIN_DIVISOR;
+
+    ballots_clear(e); // the voters have promised the previous length
+    lease->counted.end_ns = earlier(lease->counted.end_ns, limit_ns);
+    lease->oldest.end_ns = earlier(lease->oldest.end_ns, limit_ns);
+    lease->newest.end_ns = earlier(lease->newest.end_ns, limit_ns);
+    lease_schedule_heartbeat(e);
+}
+
+// --- When the next renewal is due ----------------------------------------------------------------
+
+// Returns when a renewal that is due at `due_ns` may follow the last one. While the server has not
+// acknowledged that one, more of them would only add to its queue (rule J6).
+static int64_t paced_ns(const struct engine *e, int64_t due_ns)
+{
+    const struct renewal *last = &e->lease.newest;
+    // Without a server there is no such queue, and voting does not use acknowledgements (rule U1).
+    if (e->config.keepalive_ns == 0 || is_voting(e)) {
+        return due_ns;
+    }
+    if (last->sent_ns == NEVER || has_left_host(e, last)) {
+        return due_ns;
+    }
+    return later(due_ns, last->sent_ns + e->params.gap_ns / 2);
+}
+
+// Whether the kernel has refused to send the newest renewal, as a firewall makes it do.
+static bool was_refused(const struct engine *e)
+{
+    const struct renewal *last = &e->lease.newest;
+    if (!e->config.reports_sends || last->sent_ns == NEVER) {
+        return false;
+    }
+    return e->own_turn.acked_ns < last->sent_ns;
+}
+
+static int64_t heartbeat_due_ns(const struct engine *e)
+{
+    const struct lease *lease = &e->lease;
+    // Under voting, a heartbeat is due one interval after the last that counted, and is repeated
+    // until one counts (rule U3).
+    if (is_voting(e)) {
+        int64_t regular_ns = lease->counted.sent_ns + renewal_interval_ns(e);
+        return earlier(lease->send_ns, later(regular_ns, lease->newest.sent_ns + repeat_ns(e)));
+    }
+
+    int64_t due_ns = paced_ns(e, lease->send_ns);
+    // A refused heartbeat has cost no traffic, so it is soon tried again.
+    if (was_refused(e)) {
+        return earlier(due_ns, lease->sent_ns + e->params.gap_ns / 32);
+    }
+    return due_ns;
+}
+
+int64_t renewal_due_ns(const struct engine *e)
+{
+    return holds_lease(e) ? heartbeat_due_ns(e) : paced_ns(e, e->lease.send_ns);
+}
+
+void renewal_send_now(struct engine *e)
+{
+    e->lease.send_ns = e->now_ns;
 }
 
 void lease_schedule_heartbeat(struct engine *e)
@@ -195,107 +486,86 @@ void lease_schedule_heartbeat(struct engine *e)
     }
 }
 
-// --- Applying and reporting renewals -------------------------------------------------------------
-
-// An acknowledgement covers all earlier packets, but the report of a send covers only that one. A
-// late heartbeat needs no report, because it needs the deputy's confirmation.
-static bool has_left_host(const struct engine *e, const struct renewal *renewal)
-{
-    if (e->config.keepalive_ns > 0) {
-        return e->own_turn.acked_ns >= renewal->sent_ns;
-    }
-    return !e->config.reports_sends || e->own_turn.acked_ns == renewal->sent_ns || renewal->is_late;
-}
-
-// Returns when a claim or heartbeat that is due at `due_ns` may follow the last. While the server
-// has not acknowledged that one, more of them would only add to its queue (rule J6).
-static int64_t paced_ns(const struct engine *e, int64_t due_ns)
-{
-    const struct renewal *last = &e->lease.newest;
-    if (e->config.keepalive_ns == 0 || is_voting(e) || last->sent_ns == NEVER ||
-        has_left_host(e, last)) {
-        return due_ns;
-    }
-    return later(due_ns, last->sent_ns + e->params.gap_ns / 2);
-}
-
 int64_t lease_next_heartbeat_ns(const struct engine *e)
 {
     return paced_ns(e, e->lease.sent_ns + repeat_ns(e));
 }
 
-// A heartbeat that the kernel has refused costs no traffic, and is soon tried again. Under
-// voting, a heartbeat that is due is repeated until one counts (rule U3).
-static int64_t heartbeat_due_ns(const struct engine *e)
+void renewal_init_received(struct engine *e)
 {
-    const struct lease *lease = &e->lease;
-    if (is_voting(e)) {
-        return earlier(lease->send_ns, later(lease->counted.sent_ns + interval_ns(e),
-                                             lease->newest.sent_ns + repeat_ns(e)));
-    }
-    bool was_refused = e->config.reports_sends && lease->newest.sent_ns != NEVER &&
-                       e->own_turn.acked_ns < lease->newest.sent_ns;
-    return earlier(paced_ns(e, lease->send_ns),
-                   was_refused ? lease->sent_ns + e->params.gap_ns / 32 : NEVER);
-}
+    lease_schedule_heartbeat(e);
 
-static bool counts(const struct engine *e, const struct renewal *renewal)
-{
-    const struct lease *lease = &e->lease;
-    bool is_confirmed =
-        lease->confirmed_by == renewal->deputy && lease->confirmed_seq >= renewal->seq;
-    return renewal->sent_ns != NEVER && has_left_host(e, renewal) &&
-           (!renewal->is_late || is_confirmed);
-}
-
-// Extends the lease, because the transport has acknowledged this renewal. The renewal also names
-// the deputy, which from now on must confirm any heartbeat that is sent late.
-static void apply_renewal(struct engine *e, struct renewal renewal)
-{
-    struct lease *lease = &e->lease;
-    if (renewal.end_ns >= lease->counted.end_ns || lease->counted.sent_ns == NEVER) {
-        lease->counted = renewal;
-    }
-    lease->counted.epoch = renewal.epoch;
-    lease->oldest = renewal.seq == lease->newest.seq ? no_renewal : lease->newest;
-    if (renewal.is_late && lease->confirm_by_ns == NEVER) {
-        lease->send_ns = renewal.sent_ns + interval_ns(e);
-    }
-}
-
-// The renewal names no deputy, so that no later heartbeat is late (rule U3).
-static void count_votes(struct engine *e)
-{
-    struct lease *lease = &e->lease;
-    int at = ballots_newest_counted(e);
-    if (at >= 0 && e->ballots.seqs[at] > lease->counted.seq) {
-        int64_t sent_ns = e->ballots.sent_ns[at];
-        int64_t before_ns = lease->counted.sent_ns != NEVER ? lease->counted.end_ns : LONG_AGO_NS;
-        lease->counted = (struct renewal){.sent_ns = sent_ns,
-                                          .end_ns = later(before_ns, end_ns(e, sent_ns)),
-                                          .seq = e->ballots.seqs[at],
-                                          .epoch = lease->epoch,
-                                          .deputy = NODE_ABSENT};
-    }
-}
-
-static void count_renewals(struct engine *e)
-{
-    const struct lease *lease = &e->lease;
-    if (is_voting(e)) {
-        count_votes(e);
+    // A claim must precede the application's greeting, from which a newcomer would conclude that
+    // this node is alive and has no lease (rule L2). Under voting, that conclusion does no harm.
+    if (e->lease.state != LEASE_CLAIMING || is_voting(e)) {
         return;
     }
-    if (lease->oldest.sent_ns == NEVER) {
-        return;
-    }
-    if (counts(e, &lease->newest)) {
-        apply_renewal(e, lease->newest);
-    } else if (counts(e, &lease->oldest)) {
-        apply_renewal(e, lease->oldest);
+    // Only acknowledgements limit the rate of such claims (rule J6).
+    if (e->config.keepalive_ns > 0) {
+        e->lease.send_ns = earlier(e->lease.send_ns, e->now_ns);
     }
 }
 
+void renewal_interval_changed(struct engine *e)
+{
+    e->lease.send_ns = earlier(e->lease.send_ns, e->lease.sent_ns + renewal_interval_ns(e));
+}
+
+bool renewal_claim_is_overdue(const struct engine *e)
+{
+    return e->now_ns - e->lease.sent_ns > repeat_ns(e) + e->params.gap_ns / 2;
+}
+
+void renewal_claim_due(struct engine *e, struct effects *fx)
+{
+    if (e->now_ns >= paced_ns(e, e->lease.send_ns)) {
+        send_claim(e, fx);
+        renewal_count(e); // it counts at once if the transport neither acknowledges nor reports it
+    }
+}
+
+void renewal_heartbeat_due(struct engine *e, struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    if (support_has_ended(e)) {
+        lease->confirmed_ns = LONG_AGO_NS;
+    }
+    // The members must soon learn of a new deputy.
+    if (node_to_name(e) != lease->newest.deputy && lease->newest.sent_ns != NEVER) {
+        lease_schedule_heartbeat(e);
+    }
+
+    if (e->now_ns >= heartbeat_due_ns(e)) {
+        send_heartbeat(e, fx);
+        renewal_count(e);
+    }
+}
+
+static void reset(struct engine *e)
+{
+    struct lease *lease = &e->lease;
+    deputy_reset(e);
+    ballots_clear(e);
+    promise_released(e, e->config.nonce, NEVER);
+    renewal_reset(e);
+
+    lease->state = LEASE_IDLE;
+    lease->successor = NODE_ABSENT;
+    lease->confirm_by_ns = lease->release_ns = lease->overtake_ns = NEVER;
+    lease->reported_ns = 0;
+}
+
+void lease_init(struct engine *e)
+{
+    reset(e);
+    renewal_init(e);
+    e->lease.alone_ns = e->lease.unheard_ns = LONG_AGO_NS;
+    e->lease.linger_ns = NEVER;
+}
+
+// --- Events for the application ------------------------------------------------------------------
+
+// Reports the lease's `until` and epoch, if one of them has changed.
 static void report(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
@@ -303,10 +573,12 @@ static void report(struct engine *e, struct effects *fx)
     if (until_ns == lease->reported_ns && lease->counted.epoch == lease->reported_epoch) {
         return;
     }
+
     struct event *event =
         emit_event(fx, lease->state == LEASE_LEADING ? EVENT_STEADY : EVENT_STOPPING);
     event->until_ns = lease->reported_ns = until_ns;
     event->epoch = lease->reported_epoch = lease->counted.epoch;
+    // With the setting `hold`, the event also says how early the work may be asked to stop (L9).
     if (trusts_only_lease(e)) {
         int64_t length_ns = lease_length_ns(e);
         event->notice_ns =
@@ -315,70 +587,8 @@ static void report(struct engine *e, struct effects *fx)
     }
 }
 
-// Reports a release that was sent earlier (rule U9).
-static void stop_lingering(struct engine *e, struct effects *fx)
-{
-    if (e->lease.linger_ns != NEVER) {
-        struct event *event = emit_event(fx, EVENT_STOPPING);
-        event->reason = UNTAG_HANDOVER;
-        event->until_ns = 0;
-        event->epoch = e->lease.reported_epoch;
-        e->lease.linger_ns = NEVER;
-    }
-}
-
-// --- Becoming the leader -------------------------------------------------------------------------
-
-void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
-{
-    struct lease *lease = &e->lease;
-    stop_lingering(e, fx);
-    reset(e);
-    lease->state = LEASE_CLAIMING;
-    lease->epoch = lease->first_epoch = epoch_next(e);
-    lease->is_forced = lease_waits_end_ns(e, false) > lease_waits_end_ns(e, true) &&
-                       lease_waits_end_ns(e, false) > e->now_ns + e->params.gap_ns;
-    lease->is_successor = is_successor;
-    lease->claimed_ns = e->now_ns;
-    // The claim is given up unless it counts within one lease (rule L3).
-    lease->counted.end_ns = end_ns(e, e->now_ns);
-    emit_note(fx, is_successor ? NOTE_INHERIT : NOTE_CLAIM, NAME_NONE);
-    send_claim(e, fx);
-}
-
-// The claim must precede the application's greeting, from which a newcomer would conclude that this
-// node is alive and has no lease (rule L2). Only acknowledgements limit the rate (rule J6).
-void lease_repeat_claim(struct engine *e)
-{
-    if (e->lease.state == LEASE_CLAIMING && !is_voting(e) && e->config.keepalive_ns > 0) {
-        e->lease.send_ns = earlier(e->lease.send_ns, e->now_ns);
-    }
-}
-
-static int64_t begin_ns(const struct engine *e)
-{
-    const struct lease *lease = &e->lease;
-    if (lease->state != LEASE_CLAIMING || lease->counted.sent_ns == NEVER) {
-        return NEVER;
-    }
-    if (is_voting(e) && candidate_with_other_voters(e) == NODE_ABSENT) {
-        return later(lease->counted.sent_ns, e->suspend.quiet_until_ns); // rule U3
-    }
-    int64_t aged_ns = lease->claimed_ns + (lease->is_successor ? 0 : e->params.gap_ns);
-    return later(later(aged_ns, e->suspend.quiet_until_ns),
-                 lease_waits_end_ns(e, lease->is_forced));
-}
-
-static void begin(struct engine *e)
-{
-    e->lease.state = LEASE_LEADING;
-    e->lease.send_ns = e->now_ns;
-    lease_waits_lead(e);
-}
-
-// --- Stepping down -------------------------------------------------------------------------------
-
-// `rival` is the node that has taken the role without a hand-over, or NAME_NONE.
+// Reports the end of the role, or that of a retained lease after it. `rival` is the node that has
+// taken the role without a hand-over, or NAME_NONE.
 static void report_end(struct engine *e, enum untag_reason reason, struct name rival,
                        struct effects *fx)
 {
@@ -392,16 +602,100 @@ static void report_end(struct engine *e, enum untag_reason reason, struct name r
     }
 }
 
+// Reports a release that release_if_due() has sent but not reported yet, if there is one (rule U9).
+static void report_delayed_release(struct engine *e, struct effects *fx)
+{
+    if (e->lease.linger_ns != NEVER) {
+        struct event *event = emit_event(fx, EVENT_STOPPING);
+        event->reason = UNTAG_HANDOVER;
+        event->until_ns = 0;
+        event->epoch = e->lease.reported_epoch;
+        e->lease.linger_ns = NEVER;
+    }
+}
+
+// --- Becoming the leader (rule L2) ---------------------------------------------------------------
+
+// Whether a claim that is made now skips more than a gap of waiting for a process that is reported
+// as gone. It is then "forced": that process must step down if it is alive after all (rule L6).
+static bool skips_a_wait(const struct engine *e)
+{
+    int64_t full_wait_ns = lease_waits_end_ns(e, false);
+    return full_wait_ns > later(lease_waits_end_ns(e, true), e->now_ns + e->params.gap_ns);
+}
+
+void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    report_delayed_release(e, fx);
+    reset(e);
+
+    lease->state = LEASE_CLAIMING;
+    lease->epoch = lease->first_epoch = epoch_next(e);
+    lease->is_forced = skips_a_wait(e);
+    lease->is_successor = is_successor;
+    lease->claimed_ns = e->now_ns;
+    emit_note(fx, is_successor ? NOTE_INHERIT : NOTE_CLAIM, NAME_NONE);
+    renewal_start_claim(e, fx);
+}
+
+// Returns when this claimant may begin to lead, or NEVER.
+static int64_t begin_ns(const struct engine *e)
+{
+    const struct lease *lease = &e->lease;
+    // One of its claims must have counted (rule L3).
+    if (lease->state != LEASE_CLAIMING || lease->counted.sent_ns == NEVER) {
+        return NEVER;
+    }
+    // The role would end at once, because the last acknowledgement is a keepalive old (rule J3).
+    // Voting does not use acknowledgements (rule U1).
+    if (ack_is_stale(e) && !is_voting(e)) {
+        return NEVER;
+    }
+
+    // During a pause, an objection may still be waiting in the queue (rule J4).
+    int64_t pause_end_ns = e->suspend.quiet_until_ns;
+    // The votes exclude a rival, unless that has other voters (rule U3).
+    if (is_voting(e) && candidate_with_other_voters(e) == NODE_ABSENT) {
+        return later(lease->counted.sent_ns, pause_end_ns);
+    }
+
+    // A rival's earlier claim arrives within a gap. A successor has no rivals, because all other
+    // nodes wait for it (rule L5).
+    int64_t aged_ns = lease->claimed_ns;
+    if (!lease->is_successor) {
+        aged_ns += e->params.gap_ns;
+    }
+    return later(later(aged_ns, pause_end_ns), lease_waits_end_ns(e, lease->is_forced));
+}
+
+static void begin(struct engine *e)
+{
+    e->lease.state = LEASE_LEADING;
+    renewal_send_now(e);
+    lease_waits_lead(e);
+}
+
+// --- Ending a claim or the role ------------------------------------------------------------------
+//
+// There are three ways:
+//
+//   step down   Gracefully, and with a successor. A retained lease is renewed while the work stops.
+//   yield       Another node may lead, so nothing is renewed. A retained lease runs on meanwhile.
+//   abandon     The lease is released at once, whatever the work does.
+
+// Returns to IDLE, and ends the other nodes' wait for this one. `successor` may be NODE_ABSENT.
 static void release(struct engine *e, node_id successor, struct effects *fx)
 {
     reset(e);
     if (!lease_is_linked(e)) {
         return;
     }
+
     struct message *m = lease_send_release(e, fx);
     if (successor != NODE_ABSENT) {
         m->successor = nodes_name(&e->nodes, successor);
-        m->lease.for_ms = length_ms(e);
+        m->lease.for_ms = renewal_length_ms(e);
         lease_waits_for_successor(e, successor, m);
     }
 }
@@ -409,7 +703,7 @@ static void release(struct engine *e, node_id successor, struct effects *fx)
 static void abandon(struct engine *e, enum untag_reason reason, struct name rival,
                     struct effects *fx)
 {
-    stop_lingering(e, fx);
+    report_delayed_release(e, fx);
     if (e->lease.state != LEASE_IDLE) {
         report_end(e, reason, rival, fx);
         release(e, NODE_ABSENT, fx);
@@ -421,7 +715,7 @@ void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *f
     abandon(e, reason, NAME_NONE, fx);
 }
 
-// Ends the role, and tells the application for how long its work may go on (rule L7).
+// Ends the role, enters STOPPING or LAPSING, and reports for how long the work may go on (rule L7).
 static void await_work(struct engine *e, enum lease_state next, enum untag_reason reason,
                        struct name rival, struct effects *fx)
 {
@@ -433,157 +727,150 @@ static void await_work(struct engine *e, enum lease_state next, enum untag_reaso
     report(e, fx);
 }
 
-// Ends a claim or role that must not be renewed again. A retained lease is released only when the
-// work has stopped or the lease has run out, because the release lets a successor start (rule L7).
+// A retained lease is released only when the work has stopped or the lease has run out, because the
+// release lets a successor start (rule L7).
 static void yield(struct engine *e, enum untag_reason reason, struct name rival, struct effects *fx)
 {
     if (!holds_lease(e) || !e->lease.retains) {
         abandon(e, reason, rival, fx);
         return;
     }
-    e->lease.counted.end_ns = lease_until_ns(e);
+
+    renewal_cut_lease(e, NEVER);
     e->lease.confirm_by_ns = e->lease.release_ns = NEVER;
     deputy_reset(e);
     await_work(e, LEASE_LAPSING, reason, rival, fx);
 }
 
-// Whether another node may lead before a disconnected one's lease has ended (rule L9). The
-// transport may report the node as gone (rule L6). Without acknowledgements, the last heartbeats
-// may have been lost, as between the loss of a carrier and its detection.
-static bool may_be_forced_out(const struct engine *e)
+void lease_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
-    return e->config.takeover == TAKEOVER_AT_ONCE || e->config.reports_sends;
+    // A node that leaves the group cannot wait for the work.
+    bool awaits_work = e->lease.retains && reason != UNTAG_STOP;
+
+    if (holds_lease(e)) {
+        if (awaits_work) {
+            await_work(e, LEASE_STOPPING, reason, NAME_NONE, fx);
+        } else {
+            report_end(e, reason, NAME_NONE, fx);
+            release(e, best_deputy(e), fx);
+        }
+        return;
+    }
+    // A claimant has no work yet, whereas a lapsing node goes on waiting for it.
+    if (e->lease.state == LEASE_CLAIMING || !awaits_work) {
+        lease_abandon(e, reason, fx);
+    }
 }
 
-// Whether a disconnection is no worse than a silent cut (rule L9). That needs acknowledgements
-// from a server that all members share: a Serf agent that has restarted reaches none of them.
-static bool outlasts_outage(const struct engine *e)
-{
-    return trusts_only_lease(e) && !e->config.reports_sends && !e->config.misses_crashes;
-}
-
-// Without `hold`, the lease is cut to two gaps, because a node that starts now waits only for three
-// (rule L1). Renewals that have not counted may be lost, and must not count after a reconnection.
-void lease_link_down(struct engine *e, enum untag_reason reason, struct effects *fx)
+// Releases a lease that was kept for the work, at once or through release_if_due().
+static void work_has_stopped(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
-    if (lease_is_linked(e)) {
-        return; // rule U1
+    if (lease->state == LEASE_LAPSING) {
+        lease_abandon(e, UNTAG_HANDOVER, fx);
+        return;
     }
-    bool must_end = may_be_forced_out(e) && !outlasts_outage(e);
-    if (reason != UNTAG_LINK || must_end || !holds_lease(e) || lease->release_ns != NEVER) {
-        lease_abandon(e, reason, fx);
+    if (lease->state != LEASE_STOPPING) {
         return;
     }
 
-    lease->counted.end_ns = lease_until_ns(e);
-    if (!outlasts_outage(e)) {
-        lease->counted.end_ns = earlier(lease->counted.end_ns, e->now_ns + 2 * e->params.gap_ns);
-    }
-    lease->oldest = lease->newest = no_renewal;
-    lease->successor = NODE_ABSENT;
-    lease->confirm_by_ns = NEVER;
-    // A connection counts as an acknowledgement of all that was sent until then.
-    lease->send_ns = e->now_ns + 1;
-    deputy_reset(e);
-    report(e, fx);
-}
-
-void lease_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
-{
-    struct lease *lease = &e->lease;
-    bool waits = lease->retains && reason != UNTAG_STOP;
-    if (holds_lease(e) && waits) {
-        await_work(e, LEASE_STOPPING, reason, NAME_NONE, fx);
-    } else if (holds_lease(e)) {
-        report_end(e, reason, NAME_NONE, fx);
-        release(e, choose_deputy(e), fx);
-    } else if (lease->state == LEASE_CLAIMING || !waits) {
-        lease_abandon(e, reason, fx);
+    if (!lease_is_linked(e)) {
+        lease_abandon(e, UNTAG_HANDOVER, fx); // no deputy can be asked
+    } else if (lease->release_ns == NEVER) {
+        lease->release_ns = e->now_ns + e->params.gap_ns / 4;
+        renewal_send_now(e); // this heartbeat asks the deputy to confirm
     }
 }
 
 void lease_retain(struct engine *e, bool retains, struct effects *fx)
 {
-    struct lease *lease = &e->lease;
-    lease->retains = retains;
-    if (retains && holds_lease(e)) {
-        lease->send_ns = earlier(lease->send_ns, lease->sent_ns + interval_ns(e));
-    } else if (!retains && (lease->state == LEASE_LAPSING ||
-                            (lease->state == LEASE_STOPPING && !lease_is_linked(e)))) {
-        lease_abandon(e, UNTAG_HANDOVER, fx);
-    } else if (!retains && lease->state == LEASE_STOPPING && lease->release_ns == NEVER) {
-        lease->release_ns = e->now_ns + e->params.gap_ns / 4;
-        lease->send_ns = e->now_ns;
+    e->lease.retains = retains;
+    if (!retains) {
+        work_has_stopped(e, fx);
+    } else if (holds_lease(e)) {
+        renewal_interval_changed(e);
     }
 }
 
-// Releases a retained lease whose work has stopped. The deputy is named as successor only if it has
-// just confirmed, because all other nodes would wait a whole lease for a dead one (rule L11).
+// Releases a retained lease whose work has stopped, once the deputy has confirmed or the time for
+// that is over (rule L11).
 static void release_if_due(struct engine *e, struct effects *fx)
 {
     if (e->lease.release_ns == NEVER) {
         return;
     }
-    node_id deputy = choose_deputy(e);
+    node_id deputy = best_deputy(e);
     bool has_confirmed = deputy_has_confirmed(e, deputy, e->params.gap_ns / 4);
-    if (has_confirmed || deputy == NODE_ABSENT || e->now_ns >= e->lease.release_ns) {
-        if (is_voting(e) && has_confirmed && e->deputy.is_ready) {
-            // The application must not leave the group before this node has voted (rule U9).
-            e->lease.linger_ns = e->now_ns + 2 * e->params.gap_ns;
-        } else {
-            report_end(e, UNTAG_HANDOVER, NAME_NONE, fx);
-        }
-        release(e, has_confirmed && e->deputy.is_ready ? deputy : NODE_ABSENT, fx);
-    }
-}
-
-static int64_t last_input_ns(const struct engine *e)
-{
-    return later(e->index.heard_ns, e->voter.answered_ns);
-}
-
-bool lease_awaits_input(const struct engine *e)
-{
-    bool needs_votes = e->config.voter_count > 1 && !e->ballots.is_solo;
-    return needs_votes && last_input_ns(e) < e->lease.unheard_ns;
-}
-
-void lease_expire(struct engine *e, struct effects *fx)
-{
-    struct lease *lease = &e->lease;
-    if (e->now_ns >= lease->linger_ns) {
-        stop_lingering(e, fx);
-    }
-    if (lease->state == LEASE_IDLE) {
+    bool may_yet_confirm = deputy != NODE_ABSENT && e->now_ns < e->lease.release_ns;
+    if (!has_confirmed && may_yet_confirm) {
         return;
     }
-    int64_t until_ns = holds_lease(e) ? lease_until_ns(e) : lease->counted.end_ns;
-    if (e->now_ns >= until_ns) {
-        bool has_slept = e->now_ns - until_ns > params_slack_ns(&e->params);
-        if (lease->state == LEASE_LEADING && !has_slept) {
-            lease_waits_lapse(e);
-        }
-        if (is_voting(e) && !has_slept && e->now_ns - last_input_ns(e) > e->params.gap_ns / 2) {
-            lease->unheard_ns = e->now_ns;
-        }
-        enum untag_reason reason = is_linked(e) ? UNTAG_LEASE : UNTAG_LINK;
-        lease_abandon(e, has_slept ? UNTAG_SUSPEND : reason, fx);
-    } else if (e->now_ns >= lease->confirm_by_ns) {
-        // The note says that this node remains the leader.
-        if (lease->state == LEASE_LEADING) {
-            emit_note(fx, NOTE_NO_SUCCESSOR, nodes_name(&e->nodes, lease->successor));
-        }
-        lease_cancel_hand_over(e);
+
+    // All other nodes would wait a whole lease for a successor that is dead.
+    bool has_successor = has_confirmed && e->deputy.is_ready;
+    if (has_successor && is_voting(e)) {
+        // The application may leave the group at the report, but the successor needs this node's
+        // vote. The report therefore waits for its first heartbeat, or for two gaps (rule U9).
+        e->lease.linger_ns = e->now_ns + 2 * e->params.gap_ns;
+    } else {
+        report_end(e, UNTAG_HANDOVER, NAME_NONE, fx);
     }
-    deputy_expire(e, fx);
+    release(e, has_successor ? deputy : NODE_ABSENT, fx);
 }
 
-// --- Hand-over ---------------------------------------------------------------------------------
+// --- Disconnections (rule L9) --------------------------------------------------------------------
 
-// Starts handing the role to `successor`, which must confirm before this node steps down (rule L5).
-// That avoids stopping the service for a dead successor. It also makes the successor read all its
-// queued messages, so that it can lead at once afterwards.
+// Whether the role may go on until `until`, because a disconnection is no worse than a silent cut.
+// That needs the setting `hold`, and acknowledgements from a server that all members share. A Serf
+// agent is no such server: after its restart, it acknowledges heartbeats that reach no member.
+static bool outlasts_outage(const struct engine *e)
+{
+    return trusts_only_lease(e) && !e->config.reports_sends && !e->config.misses_crashes;
+}
+
+// Whether the lease survives a disconnection for any time at all.
+static bool survives_disconnection(const struct engine *e)
+{
+    // A claim does not, and neither does a lease that is about to be released.
+    if (!holds_lease(e) || e->lease.release_ns != NEVER) {
+        return false;
+    }
+    if (outlasts_outage(e)) {
+        return true;
+    }
+    // The transport may report this node as gone, and a successor then starts early (rule L6).
+    if (e->config.takeover == TAKEOVER_AT_ONCE) {
+        return false;
+    }
+    // A transport without acknowledgements loses heartbeats for some time before it notices a
+    // fault.
+    return !e->config.reports_sends;
+}
+
+void lease_link_down(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    if (lease_is_linked(e)) {
+        return; // under voting, having no link is only packet loss (rule U1)
+    }
+    if (reason != UNTAG_LINK || !survives_disconnection(e)) {
+        lease_abandon(e, reason, fx);
+        return;
+    }
+
+    // A node without `hold` that starts now waits only for three gaps (rule L1).
+    renewal_cut_lease(e, outlasts_outage(e) ? NEVER : e->now_ns + 2 * e->params.gap_ns);
+    renewal_link_down(e);
+    e->lease.successor = NODE_ABSENT;
+    e->lease.confirm_by_ns = NEVER;
+    deputy_reset(e);
+    report(e, fx);
+}
+
+// --- Hand-over on request (rule L5) --------------------------------------------------------------
+
+// The successor must confirm before this node steps down. That avoids stopping the work for a dead
+// successor. It also makes the successor read all its queued messages, so that it can lead at once
+// afterwards.
 void lease_hand_over(struct engine *e, node_id successor)
 {
     struct lease *lease = &e->lease;
@@ -591,7 +878,7 @@ void lease_hand_over(struct engine *e, node_id successor)
         lease->successor = successor;
         lease->confirm_by_ns = e->now_ns + deputy_timeout_ns(e);
         lease->is_extended = false;
-        lease->send_ns = e->now_ns;
+        renewal_send_now(e);
     }
 }
 
@@ -603,163 +890,248 @@ void lease_cancel_hand_over(struct engine *e)
     }
 }
 
-// Cancels the repeat that was planned in case the newest heartbeat stays unconfirmed (rule L11).
-// Call before the confirmation is recorded.
-static void cancel_repeat(struct engine *e, node_id sender, const struct message *confirmation)
+// Handles the confirmation of the node to which this leader wants to hand over. Its `for` is the
+// time that the successor needs before it can lead.
+static void successor_confirmed(struct engine *e, const struct message *m, struct effects *fx)
 {
     struct lease *lease = &e->lease;
-    const struct renewal *newest = &lease->newest;
-    if (is_voting(e) || sender != newest->deputy || confirmation->lease.heard != newest->seq) {
+    if (m->lease.for_ms == 0) {
+        lease->confirm_by_ns = NEVER;
+        lease_step_down(e, UNTAG_HANDOVER, fx);
         return;
     }
-    // The heartbeat after a term's first confirmation shows the backing to a rival (rule L4).
-    if (!support_is_backed(e) || lease->confirmed_ns >= newest->sent_ns) {
-        return;
-    }
-    // A heartbeat that is due sooner has another purpose, such as the response to an `init`.
-    if (lease->send_ns == newest->sent_ns + e->params.gap_ns / 2) {
-        lease->send_ns = newest->sent_ns + interval_ns(e);
+
+    // The successor gets more time, once: the wait of a node that has just started (rules L1, U9).
+    if (!lease->is_extended) {
+        lease->is_extended = true;
+        lease->confirm_by_ns += later(3 * e->params.gap_ns, is_voting(e) ? VOTING_HOLD_NS : 0);
     }
 }
 
-static void handle_release(struct engine *e, node_id sender, const struct message *m,
-                           struct effects *fx)
+// Handles another node's `release`. A follower responds to a heartbeat with one that has the
+// heartbeat's epoch, and its sequence number as `heard`.
+static void handle_response(struct engine *e, node_id sender, const struct message *m,
+                            struct effects *fx)
 {
-    struct lease *lease = &e->lease;
+    const struct lease *lease = &e->lease;
     if (m->epoch != lease->epoch || m->lease.heard == 0) {
         return;
     }
+    // With `offer`, a candidate that has the setting `preempt` requests a hand-over.
     if (m->lease.offer) {
         if (lease->successor == NODE_ABSENT) {
             lease_hand_over(e, sender);
         }
         return;
     }
-    cancel_repeat(e, sender, m);
-    lease->confirmed_seq = sender == lease->confirmed_by
-                               ? later(lease->confirmed_seq, m->lease.heard)
-                               : m->lease.heard;
-    lease->confirmed_by = sender;
-    lease->confirmed_ns = e->now_ns;
-    deputy_confirmed(e, sender, m->lease.for_ms * NS_PER_MS);
-    if (sender != lease->successor || lease->confirm_by_ns == NEVER) {
+
+    renewal_confirmed(e, sender, m);
+    if (sender == lease->successor && lease->confirm_by_ns != NEVER) {
+        successor_confirmed(e, m, fx);
+    }
+}
+
+// --- Other claimants and leaders (rules L4, L6) --------------------------------------------------
+
+static void receive_as_claimant(struct engine *e, const struct message *m, struct effects *fx)
+{
+    // A successor that has a rival must let its claim age like any other (rule L5).
+    if (m->type == MESSAGE_CLAIM) {
+        e->lease.is_successor = false;
+    }
+    // Any heartbeat shows a living leader. Of two claimants, the one with the higher epoch goes on.
+    if (m->type == MESSAGE_BEAT || m->epoch >= e->lease.epoch) {
+        lease_abandon(e, UNTAG_HANDOVER, fx);
+    }
+}
+
+// Handles a claim while this node has the lease.
+static void handle_claim(struct engine *e, const struct message *claim, struct effects *fx)
+{
+    // A heartbeat makes an ordinary claimant give up, and also one that claimed before this term.
+    if (!claim->lease.forced || claim->epoch < e->lease.first_epoch) {
+        lease_schedule_heartbeat(e);
         return;
     }
-    if (m->lease.for_ms == 0) {
-        lease->confirm_by_ns = NEVER;
-        lease_step_down(e, UNTAG_HANDOVER, fx);
-    } else if (!lease->is_extended) {
-        lease->is_extended = true;
-        // The wait of a node that has just started.
-        lease->confirm_by_ns += later(3 * e->params.gap_ns, is_voting(e) ? VOTING_HOLD_NS : 0);
-    }
-}
 
-// --- Other claimants and leaders (rule L4) -------------------------------------------------------
-
-// Steps down for a node that was notified that this one is gone (rule L6). That claimant does not
-// wait for the lease to expire, so only heartbeats can hold it off while the work stops.
-static void handle_forced_claim(struct engine *e, const struct message *m, struct effects *fx)
-{
+    // The claimant was notified that this node is gone, and will not wait for `until` (rule L6).
     if (e->lease.state == LEASE_LEADING) {
-        emit_note(fx, NOTE_FORCED_OUT, m->node);
+        emit_note(fx, NOTE_FORCED_OUT, claim->node);
     }
     if (e->lease.retains) {
-        await_work(e, LEASE_STOPPING, UNTAG_HANDOVER, m->node, fx);
-        lease_schedule_heartbeat(e);
+        await_work(e, LEASE_STOPPING, UNTAG_HANDOVER, claim->node, fx);
+        lease_schedule_heartbeat(e); // only heartbeats hold the claimant off while the work stops
     } else {
-        abandon(e, UNTAG_HANDOVER, m->node, fx);
+        abandon(e, UNTAG_HANDOVER, claim->node, fx);
     }
 }
 
-// Handles another leader's heartbeat whose epoch is not below this node's. If this node stays,
-// renew() takes a higher epoch, to which the rival yields.
-static void handle_rival(struct engine *e, node_id rival, const struct message *m,
+static void yield_to_rival(struct engine *e, const struct message *heartbeat, struct effects *fx)
+{
+    emit_note(fx, NOTE_OTHER_LEADER, heartbeat->node);
+    yield(e, UNTAG_HANDOVER, heartbeat->node, fx);
+}
+
+// Keeps the role against a rival with a higher epoch. renew() then takes one that is higher still,
+// to which the rival yields.
+static void stay_against_rival(struct engine *e, const struct message *heartbeat,
+                               struct effects *fx)
+{
+    emit_note(fx, NOTE_INCUMBENT, heartbeat->node);
+    e->lease.overtake_ns = NEVER;
+    // A member may confirm the rival before it reads the new epoch. The next heartbeats show as
+    // much support, so that the rival still yields.
+    renewal_refresh_backing(e);
+}
+
+// Handles another leader's heartbeat: two leaders have met. support.c has an example.
+static void handle_rival(struct engine *e, node_id rival, const struct message *heartbeat,
                          struct effects *fx)
 {
-    if (e->lease.state == LEASE_LEADING && m->epoch > e->lease.epoch &&
-        support_exceeds(e, rival, m)) {
-        emit_note(fx, NOTE_INCUMBENT, m->node);
-        e->lease.overtake_ns = NEVER;
-        // A member may confirm the rival before it reads the new epoch. The next heartbeats show
-        // as much support, so that the rival still yields.
-        if (support_is_backed(e)) {
-            e->lease.confirmed_ns = e->now_ns;
-        }
-    } else {
-        emit_note(fx, NOTE_OTHER_LEADER, m->node);
-        yield(e, UNTAG_HANDOVER, m->node, fx);
+    const struct lease *lease = &e->lease;
+    // An operator has let this node lead without a majority, provided that no other leads (U8).
+    if (e->ballots.is_solo) {
+        yield_to_rival(e, heartbeat, fx);
+        return;
     }
-}
-
-// The epoch may be that of another leader, who responds to a heartbeat. Exceeding it before rule L4
-// has decided between the two would restart the work of the one that stays.
-void lease_epoch_reported(struct engine *e, int64_t epoch)
-{
-    if (holds_lease(e) && epoch > highest_epoch(e) && e->lease.overtake_ns == NEVER) {
-        e->lease.overtake_ns = e->now_ns + deputy_timeout_ns(e);
+    // This leader's messages are being lost, so its higher epoch will never make the rival yield.
+    if (support_shows_successor(e, heartbeat)) {
+        yield_to_rival(e, heartbeat, fx);
+        return;
+    }
+    // The rival has the lower epoch, and yields when it reads this leader's next heartbeat.
+    if (heartbeat->epoch < lease->epoch) {
         lease_schedule_heartbeat(e);
+        return;
+    }
+    // This leader has the votes, so a rival with the same voters has no lease (rule U1).
+    if (is_voting(e) && heartbeat->lease.voters == voters_hash(e)) {
+        lease_schedule_heartbeat(e);
+        return;
+    }
+
+    // The newer leader is often just a node that was cut off, so more support beats a higher epoch.
+    bool may_stay = lease->state == LEASE_LEADING && heartbeat->epoch > lease->epoch;
+    if (may_stay && support_exceeds(e, rival, heartbeat)) {
+        stay_against_rival(e, heartbeat, fx);
+    } else {
+        yield_to_rival(e, heartbeat, fx);
     }
 }
 
 void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx)
 {
-    struct lease *lease = &e->lease;
-    bool is_heartbeat = m->type == MESSAGE_BEAT, is_claim = m->type == MESSAGE_CLAIM;
-    // The votes show that a rival with the same voters has no lease, unless this node has no votes.
-    bool is_stale = is_voting(e) && m->lease.voters == voters_hash(e);
-    if (is_heartbeat) {
-        stop_lingering(e, fx);
+    if (m->type == MESSAGE_BEAT) {
+        report_delayed_release(e, fx);
     }
-    if (lease->state == LEASE_CLAIMING) {
-        lease->is_successor &= !is_claim;
-        if (is_heartbeat || m->epoch >= lease->epoch) {
-            lease_abandon(e, UNTAG_HANDOVER, fx);
-        }
-    } else if (holds_lease(e)) {
-        bool is_forced_out = is_claim && m->lease.forced && m->epoch >= lease->first_epoch;
-        if (is_forced_out) {
-            handle_forced_claim(e, m, fx);
-        } else if (is_heartbeat && (e->ballots.is_solo || support_shows_successor(e, m))) {
-            emit_note(fx, NOTE_OTHER_LEADER, m->node);
-            yield(e, UNTAG_HANDOVER, m->node, fx);
-        } else if (is_heartbeat && m->epoch >= lease->epoch && !is_stale) {
-            handle_rival(e, sender, m, fx);
-        } else if (m->type == MESSAGE_RELEASE) {
-            handle_release(e, sender, m, fx);
-        } else if (is_heartbeat || is_claim) {
-            lease_schedule_heartbeat(e);
-        }
+    if (e->lease.state == LEASE_CLAIMING) {
+        receive_as_claimant(e, m, fx);
+        return;
+    }
+    if (!holds_lease(e)) {
+        return;
+    }
+
+    if (m->type == MESSAGE_CLAIM) {
+        handle_claim(e, m, fx);
+    } else if (m->type == MESSAGE_BEAT) {
+        handle_rival(e, sender, m, fx);
+    } else if (m->type == MESSAGE_RELEASE) {
+        handle_response(e, sender, m, fx);
     }
 }
 
-// Shortens this node's lease to the maximum that the changed parameters allow, because other nodes
-// will no longer wait beyond that.
-void lease_params_changed(struct engine *e)
+// A higher epoch may be that of a living leader, which then responds to a heartbeat. This node
+// waits for that response before it takes a higher epoch, so that rule L4 decides between the two.
+// Each new epoch restarts the work.
+void lease_epoch_reported(struct engine *e, int64_t epoch)
 {
-    struct lease *lease = &e->lease;
-    int64_t most_ns = e->now_ns + params_lease_ns(&e->params, 0) * (LEASE_MARGIN_DIVISOR - 1) /
-                                      LEASE_MARGIN_DIVISOR;
-    ballots_clear(e); // the voters have promised the previous length
-    lease->counted.end_ns = earlier(lease->counted.end_ns, most_ns);
-    lease->oldest.end_ns = earlier(lease->oldest.end_ns, most_ns);
-    lease->newest.end_ns = earlier(lease->newest.end_ns, most_ns);
-    lease_schedule_heartbeat(e);
+    if (!holds_lease(e) || epoch <= highest_epoch(e)) {
+        return;
+    }
+    if (e->lease.overtake_ns == NEVER) {
+        e->lease.overtake_ns = e->now_ns + deputy_timeout_ns(e);
+        lease_schedule_heartbeat(e);
+    }
 }
 
-// --- Time --------------------------------------------------------------------------------------
+// --- Time ----------------------------------------------------------------------------------------
 
-// Gives up the lease, or the attempt to obtain it, if this node may no longer lead. An attempt is
-// also given up if the process was suspended, because a node that joined meanwhile does not know of
-// it.
-static void check_conditions(struct engine *e, struct effects *fx)
+// Returns when the last message of another node, or response of the witness, has arrived.
+static int64_t last_input_ns(const struct engine *e)
+{
+    return later(e->index.heard_ns, e->voter.answered_ns);
+}
+
+bool lease_awaits_input(const struct engine *e)
+{
+    bool needs_votes = e->config.voter_count > 1 && !e->ballots.is_solo;
+    return needs_votes && last_input_ns(e) < e->lease.unheard_ns;
+}
+
+// Ends a claim or lease that has run out at `until_ns`.
+static void run_out(struct engine *e, int64_t until_ns, struct effects *fx)
+{
+    // Noticing the end so late shows that this process was suspended.
+    if (e->now_ns - until_ns > params_slack_ns(&e->params)) {
+        lease_abandon(e, UNTAG_SUSPEND, fx);
+        return;
+    }
+
+    if (e->lease.state == LEASE_LEADING) {
+        lease_waits_lapse(e);
+    }
+    // A node that receives nothing would bind votes that it cannot read (rule U6).
+    if (is_voting(e) && e->now_ns - last_input_ns(e) > e->params.gap_ns / 2) {
+        e->lease.unheard_ns = e->now_ns;
+    }
+    lease_abandon(e, is_linked(e) ? UNTAG_LEASE : UNTAG_LINK, fx);
+}
+
+void lease_expire(struct engine *e, struct effects *fx)
 {
     const struct lease *lease = &e->lease;
+    if (e->now_ns >= lease->linger_ns) {
+        report_delayed_release(e, fx);
+    }
+    if (lease->state == LEASE_IDLE) {
+        return;
+    }
+
+    int64_t until_ns = holds_lease(e) ? lease_until_ns(e) : lease->counted.end_ns;
+    if (e->now_ns >= until_ns) {
+        run_out(e, until_ns, fx);
+    } else if (e->now_ns >= lease->confirm_by_ns) {
+        // The note says that this node remains the leader.
+        if (lease->state == LEASE_LEADING) {
+            emit_note(fx, NOTE_NO_SUCCESSOR, nodes_name(&e->nodes, lease->successor));
+        }
+        lease_cancel_hand_over(e);
+    }
+    deputy_expire(e, fx);
+}
+
+static bool must_withdraw_claim(const struct engine *e)
+{
+    // This process was suspended, and a node that has joined meanwhile does not know of the claim.
+    if (renewal_claim_is_overdue(e)) {
+        return true;
+    }
+    // Some leader has had a higher epoch, and the next leader's must exceed that (rule L8).
+    if (highest_epoch(e) > e->lease.epoch) {
+        return true;
+    }
+    // A leader may exist whose heartbeats do not arrive here.
+    return partition_is_likely(e);
+}
+
+// Ends the claim or the role if this node may no longer lead (rule L2).
+static void check_conditions(struct engine *e, struct effects *fx)
+{
     if (must_give_way(e)) {
         lease_abandon(e, UNTAG_HANDOVER, fx);
-    } else if (lease->state == LEASE_CLAIMING) {
-        bool has_slept = e->now_ns - lease->sent_ns > e->params.gap_ns / 2 + repeat_ns(e);
-        if (has_slept || highest_epoch(e) > lease->epoch || partition_is_likely(e)) {
+    } else if (e->lease.state == LEASE_CLAIMING) {
+        if (must_withdraw_claim(e)) {
             lease_abandon(e, UNTAG_HANDOVER, fx);
         }
     } else if (partition_is_certain(e)) {
@@ -770,37 +1142,29 @@ static void check_conditions(struct engine *e, struct effects *fx)
 static void renew(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
-    lease->alone_ns = lease->has_met ? lease->alone_ns : e->now_ns;
-    lease->overtake_ns = e->now_ns >= lease->overtake_ns ? NEVER : lease->overtake_ns;
+    if (!lease->has_met) {
+        lease->alone_ns = e->now_ns;
+    }
+    if (e->now_ns >= lease->overtake_ns) {
+        lease->overtake_ns = NEVER; // the wait of lease_epoch_reported() is over
+    }
+    // Another leader has used a higher epoch, so this one takes one that is higher still (rule L8).
     if (highest_epoch(e) > lease->epoch && lease->overtake_ns == NEVER) {
-        // Another leader has used a higher epoch, so switch to one that is higher still (rule L8).
         lease->epoch = epoch_next(e);
         ballots_clear(e);
-        lease->send_ns = e->now_ns;
+        renewal_send_now(e);
     }
-    if (support_has_ended(e)) {
-        lease->confirmed_ns = LONG_AGO_NS;
-    }
-    if (node_to_name(e) != lease->newest.deputy && lease->newest.sent_ns != NEVER) {
-        lease_schedule_heartbeat(e);
-    }
-    if (e->now_ns >= heartbeat_due_ns(e)) {
-        send_heartbeat(e, fx);
-        count_renewals(e);
-    }
-    report(e, fx);
-}
 
-// Under voting, no rule of the lease depends on acknowledgements (rule U1).
-static int64_t begin_if_acked_ns(const struct engine *e)
-{
-    return ack_is_stale(e) && !is_voting(e) ? NEVER : begin_ns(e);
+    renewal_heartbeat_due(e, fx);
+    report(e, fx);
 }
 
 void lease_due(struct engine *e, bool is_timer, struct effects *fx)
 {
     struct lease *lease = &e->lease;
-    lease->has_met |= e->ranks.seen > 1;
+    if (e->ranks.seen > 1) {
+        lease->has_met = true;
+    }
     if (lease->state == LEASE_CLAIMING || holds_lease(e)) {
         check_conditions(e, fx);
         release_if_due(e, fx);
@@ -808,19 +1172,19 @@ void lease_due(struct engine *e, bool is_timer, struct effects *fx)
     if (lease->state == LEASE_IDLE || lease->state == LEASE_LAPSING) {
         return;
     }
-    count_renewals(e);
-    if (is_timer && e->now_ns >= begin_if_acked_ns(e)) {
+
+    renewal_count(e);
+    if (is_timer && e->now_ns >= begin_ns(e)) {
         begin(e);
     }
-    if (is_timer && is_voting(e) && holds_lease(e)) {
-        ballots_review(e, lease->counted.sent_ns + interval_ns(e));
+    if (!holds_lease(e)) {
+        renewal_claim_due(e, fx);
+        return;
     }
-    if (holds_lease(e)) {
-        renew(e, fx);
-    } else if (e->now_ns >= paced_ns(e, lease->send_ns)) {
-        send_claim(e, fx);
-        count_renewals(e);
+    if (is_timer && is_voting(e)) {
+        ballots_review(e, lease->counted.sent_ns + renewal_interval_ns(e));
     }
+    renew(e, fx);
 }
 
 int64_t lease_due_ns(const struct engine *e)
@@ -829,13 +1193,17 @@ int64_t lease_due_ns(const struct engine *e)
     if (lease->state == LEASE_IDLE) {
         return lease->linger_ns;
     }
+    // Nothing is sent, so only the end of the lease is left.
     if (lease->state == LEASE_LAPSING || !lease_is_linked(e)) {
         return lease->counted.end_ns;
     }
-    int64_t at_ns = earlier(paced_ns(e, lease->send_ns), lease->confirm_by_ns);
-    if (holds_lease(e)) {
-        at_ns = earlier(at_ns, earlier(heartbeat_due_ns(e), lease->overtake_ns));
-        return earlier(earlier(at_ns, lease->release_ns), lease_until_ns(e));
+
+    int64_t at_ns = earlier(renewal_due_ns(e), lease->confirm_by_ns);
+    if (lease->state == LEASE_CLAIMING) {
+        at_ns = earlier(at_ns, begin_ns(e));
+        return earlier(at_ns, lease->counted.end_ns);
     }
-    return earlier(earlier(at_ns, lease->counted.end_ns), begin_if_acked_ns(e));
+    at_ns = earlier(at_ns, lease->overtake_ns);
+    at_ns = earlier(at_ns, lease->release_ns);
+    return earlier(at_ns, lease_until_ns(e));
 }

@@ -163,8 +163,7 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
         handle_lease_message(e, m, fx);
     } else if (m->type == MESSAGE_INIT) {
         node_id sender = node_cache_intern(e, m->node);
-        lease_schedule_heartbeat(e);
-        lease_repeat_claim(e);
+        renewal_init_received(e);
         standby_init_received(e);
         candidates_announce_request(e);
         lease_waits_init_received(e, sender);
