@@ -317,42 +317,47 @@ struct renewal {
     bool is_late;
 };
 
+// This node's own lease. A "term" lasts from the first claim to the release.
 struct lease {
-    enum lease_state state;
-    int64_t seq;                // sequence number of the last lease message sent
-    int64_t epoch, first_epoch; // the current fencing token, and the one used in the first claim
-    int64_t claimed_ns;         // when this node sent its first claim
-    // `is_forced`: this node claims the role without waiting for the old leader's lease, because
-    // that leader is reported as gone (rule L6). `is_successor`: the old leader has handed over to
-    // this node (rule L5).
-    bool is_forced, is_successor;
-    int64_t sent_ns, send_ns; // when the last lease message was sent, and when the next is due
-    struct renewal counted;   // the renewal that determines the current end of the lease
-    // The oldest and the newest lease renewal that are still waiting for the transport's
-    // acknowledgement. `newest` is not cleared when its acknowledgement arrives.
-    struct renewal oldest, newest;
-    node_id confirmed_by;  // the deputy that last confirmed a heartbeat
-    int64_t confirmed_seq; // sequence number of the newest confirmed heartbeat
-    int64_t confirmed_ns;  // when the last confirmation arrived
-    int64_t reported_ns, reported_epoch;
-    // The node to which this leader is handing over its role, or NODE_ABSENT (rule L5).
-    node_id successor;
-    int64_t confirm_by_ns; // deadline for the successor's confirmation; NEVER if none is awaited
-    // The service has stopped, and the release waits until this time for the deputy to confirm
-    // that it can take over; otherwise NEVER (rule L11).
-    int64_t release_ns;
-    int64_t
-        alone_ns; // the last time at which this node led without having known a member (rule L4)
-    // A higher epoch that was only reported is exceeded at this time; otherwise NEVER (rule L8).
-    int64_t overtake_ns;
-    // The release has been sent, and is reported at this time at the latest; otherwise NEVER
-    // (rule U9).
-    int64_t linger_ns;
-    // When this node last gave up a claim or role for lack of input, or LONG_AGO_NS (rule U6).
-    int64_t unheard_ns;
-    bool is_extended; // `confirm_by_ns` was extended for a successor that cannot lead yet
-    bool has_met;     // this process has known another member
-    bool retains; // keep renewing the lease after stepping down, until the service stops (rule L7)
+    PART(lease) struct {
+        enum lease_state state;
+        int64_t epoch, first_epoch; // the current fencing token, and that of the term's first claim
+        int64_t claimed_ns;         // when this node sent its first claim
+        // This node claims the role without waiting for the old leader's lease, because that leader
+        // is reported as gone (rule L6).
+        bool is_forced;
+        bool is_successor;                   // the old leader has handed over to this node (L5)
+        int64_t reported_ns, reported_epoch; // `until` and the epoch of the last event
+        // The node to which this leader is handing over its role, or NODE_ABSENT (rule L5).
+        node_id successor;
+        int64_t confirm_by_ns; // deadline for the successor's confirmation, or NEVER
+        // The work has stopped, and the release waits until this time for the deputy to confirm
+        // that it can take over; otherwise NEVER (rule L11).
+        int64_t release_ns;
+        // The last time at which this node led without having known a member (rule L4).
+        int64_t alone_ns;
+        // A higher epoch that was only reported is exceeded at this time; otherwise NEVER (L8).
+        int64_t overtake_ns;
+        // The release has been sent, and is reported at this time at the latest; otherwise NEVER
+        // (rule U9).
+        int64_t linger_ns;
+        // When this node last gave up a claim or role for lack of input, or LONG_AGO_NS (rule U6).
+        int64_t unheard_ns;
+        bool is_extended; // `confirm_by_ns` was extended for a successor that cannot lead yet
+        bool has_met;     // this process has known another member
+        bool retains;     // keep the lease after the role has ended, until the work stops (rule L7)
+    };
+    PART(renewal) struct {
+        int64_t seq;              // sequence number of the last lease message sent
+        int64_t sent_ns, send_ns; // when the last lease message was sent, and when the next is due
+        struct renewal counted;   // the renewal that determines the current end of the lease
+        // The oldest and the newest renewal that do not count yet. `newest` is not cleared when it
+        // counts.
+        struct renewal oldest, newest;
+        node_id confirmed_by;  // the deputy that last confirmed a heartbeat
+        int64_t confirmed_seq; // sequence number of the newest confirmed heartbeat
+        int64_t confirmed_ns;  // when the last confirmation arrived; LONG_AGO_NS: no backing (L4)
+    };
 };
 
 // What decides whether an idle node is passive (rule L2).
@@ -567,7 +572,7 @@ struct engine {
 #if CORE_HAS_LEASE
     PART(shards) struct shards *shards; // NULL: this engine has no shards
     PART(doubt) struct doubts doubts;
-    PART(lease) struct lease lease;
+    struct lease lease;
     PART(candidates) struct idleness idleness;
     PART(deputy) struct deputy deputy;
     PART(lease_waits) struct lease_waits lease_waits;

@@ -8,6 +8,7 @@
 #include "core/base/predicates.h"
 #include "lease.h"
 #include "lease_waits.h"
+#include "renewal.h"
 
 #include <stddef.h>
 

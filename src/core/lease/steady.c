@@ -13,6 +13,7 @@
 #include "lease.h"
 #include "lease_waits.h"
 #include "liveness.h"
+#include "renewal.h"
 #include "silence.h"
 #include "standby.h"
 #include "voter.h"

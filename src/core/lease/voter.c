@@ -7,9 +7,9 @@
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
-#include "lease.h"
 #include "promise.h"
 #include "proof.h"
+#include "renewal.h"
 #include "witness.h"
 
 void voter_begin_step(struct engine *e)
