@@ -1,4 +1,11 @@
 // SPDX-License-Identifier: MIT
+// Decides whether the leader's deputy is alive (rule L11). The deputy is the candidate that each
+// heartbeat names to take over first. A dead one would delay every hand-over, and make the leader
+// lose its role at the first late heartbeat, which the deputy must confirm (renewal.c).
+//
+// A leader on whose role some work depends therefore asks its deputy for a confirmation once a
+// lease. With a gap of 1.5 s, a deputy that has not responded 3.2 s after the first request is
+// "silent". The leader then names another, until a message from the silent one arrives.
 #include "deputy.h"
 
 #include "core/base/effects.h"
@@ -9,12 +16,18 @@ void deputy_reset(struct engine *e)
     e->deputy = (struct deputy){.who = NODE_ABSENT, .asked_ns = NEVER, .confirmed_ns = LONG_AGO_NS};
 }
 
-// The longest lease is chosen to save traffic, so it gets no checks.
 bool deputy_check_is_due(const struct engine *e, node_id id)
 {
+    // An application retains the lease if its work depends on the role (rule L7).
+    if (!e->lease.retains || id == NODE_ABSENT) {
+        return false;
+    }
+    // The longest lease is chosen to save traffic, so it gets no checks.
     int64_t length_ns = lease_length_ns(e);
-    return e->lease.retains && id != NODE_ABSENT && length_ns < params_lease_ns(&e->params, 0) &&
-           !deputy_has_confirmed(e, id, length_ns);
+    if (length_ns >= params_lease_ns(&e->params, 0)) {
+        return false;
+    }
+    return !deputy_has_confirmed(e, id, length_ns);
 }
 
 void deputy_named(struct engine *e, node_id id, bool requests_confirmation)
@@ -23,17 +36,21 @@ void deputy_named(struct engine *e, node_id id, bool requests_confirmation)
         deputy_reset(e);
         e->deputy.who = id;
     }
-    if (requests_confirmation && id != NODE_ABSENT && e->deputy.asked_ns == NEVER) {
+    if (!requests_confirmation || id == NODE_ABSENT) {
+        return;
+    }
+    // The timeout counts from the first request that has no response.
+    if (e->deputy.asked_ns == NEVER) {
         e->deputy.asked_ns = e->now_ns;
     }
 }
 
-// A deputy that is only pausing after a late timer (rule J4) still leads sooner than any claimant.
 void deputy_confirmed(struct engine *e, node_id sender, int64_t delay_ns)
 {
     if (sender == e->deputy.who) {
         e->deputy.asked_ns = NEVER;
         e->deputy.confirmed_ns = e->now_ns;
+        // A deputy that only pauses after a late timer (rule J4) still leads before any claimant.
         e->deputy.is_ready = delay_ns <= e->params.gap_ns / 2;
     }
 }

@@ -1,4 +1,14 @@
 // SPDX-License-Identifier: MIT
+// Decides what a node does while it does not lead: when it claims the role (rule L2), how it
+// responds to the leader (L3, L5), and what it passes on to a newcomer (L1).
+//
+// A candidate claims one gap before its waits for other leases end (lease_waits.c), because a claim
+// must be a gap old before its sender leads. It adds a quarter of a gap for each candidate that
+// ranks before it, so that usually only one claims; candidates.c has an example. Any node that
+// reads a claim waits for that claimant.
+//
+// Messages only schedule what this file sends. It sends from a timer, and timers run only when
+// nothing is left to read (rule J4), so it never acts on a message that a queued one has outdated.
 #include "standby.h"
 
 #include "base/util/lease_times.h"
@@ -33,35 +43,46 @@ void standby_init(struct engine *e)
 
 // --- When to claim (rule L2) ---------------------------------------------------------------------
 
+// Whether this node may claim the role once its waits have ended.
 static bool is_eligible(const struct engine *e)
 {
+    // It has no work for the role, and another candidate has.
     if (must_give_way(e)) {
         return false;
     }
-    return lease_is_linked(e) && is_lease_candidate(e, SELF) && !partition_is_likely(e) &&
-           !lease_awaits_input(e);
+    if (!lease_is_linked(e) || !is_lease_candidate(e, SELF)) {
+        return false;
+    }
+    // A node that seems not to receive lease messages would miss another leader, or its own votes.
+    return !partition_is_likely(e) && !lease_awaits_input(e);
 }
 
 // Returns when every candidate with a higher `prefer` has waited long enough to claim. In a group
-// that is starting, the preferred node thereby leads although it started a little later. The limit
-// keeps a node that restarts again and again from blocking the others.
+// that is starting, the preferred node thereby leads although it started a little later.
 static int64_t preferred_ready_ns(const struct engine *e)
 {
-    int64_t gap_ns = e->params.gap_ns, limit_ns = e->lease_waits.resumed_ns + 5 * gap_ns;
+    int64_t gap_ns = e->params.gap_ns;
+    // This limit keeps a node that restarts again and again from blocking the others.
+    int64_t limit_ns = e->lease_waits.resumed_ns + 5 * gap_ns;
+
     bool is_starting = e->epoch.of_heartbeats == 0 && e->now_ns <= limit_ns;
-    return is_starting ? earlier(preferred_joined_ns(e) + 2 * gap_ns, limit_ns) : LONG_AGO_NS;
+    if (!is_starting) {
+        return LONG_AGO_NS;
+    }
+    return earlier(preferred_joined_ns(e) + 2 * gap_ns, limit_ns);
 }
 
-// Returns the earliest time at which this node may claim the role. After a connection outage, other
-// nodes wait two more gaps, so that the previous leader can reconnect and claim first (rule L9).
+// Returns the earliest time at which this node could claim the role if it had rank 0.
 static int64_t earliest_claim_ns(const struct engine *e)
 {
     const struct lease_waits *waits = &e->lease_waits;
     int64_t gap_ns = e->params.gap_ns;
     int64_t at_ns = later(lease_waits_end_ns(e, true) - gap_ns, preferred_ready_ns(e));
+
+    // After an outage, the previous leader gets two gaps to reconnect and claim first (rule L9).
     if (waits->resumer != NODE_ABSENT && waits->resumer != SELF) {
-        at_ns = later(at_ns,
-                      waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + 2 * gap_ns);
+        int64_t resumer_claim_ns = waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns);
+        at_ns = later(at_ns, resumer_claim_ns + 2 * gap_ns);
     }
     return at_ns;
 }
@@ -75,33 +96,59 @@ void standby_note_blocked(struct engine *e)
     }
 }
 
-// A successor whose other waits are about to end begins with their end, which is sooner than an
-// ordinary claim would allow (rule L5).
+// Whether this node may claim as the old leader's successor, and so without letting its claim age
+// (rule L5). Its other waits must end within a gap, or an ordinary claim would be as fast.
 static bool may_inherit(const struct engine *e)
 {
     int64_t by_ns = e->standby.inherit_by_ns;
-    return e->now_ns <= by_ns &&
-           lease_waits_end_ns(e, false) <= earlier(by_ns, e->now_ns + e->params.gap_ns);
+    if (e->now_ns > by_ns) {
+        return false;
+    }
+    return lease_waits_end_ns(e, false) <= earlier(by_ns, e->now_ns + e->params.gap_ns);
 }
 
-// Returns when this node should claim the role. After a suspend it first reads the queued messages
-// (rule J4). On a slow connection it waits, to avoid adding load (rule J6). After a failed claim it
-// waits for the normal retry interval.
+// Returns how long a candidate leaves those that rank before it to claim first.
+static int64_t rank_delay_ns(const struct engine *e, uint32_t rank)
+{
+    int64_t step_ns = e->params.gap_ns / 4;
+    if (rank <= RANKS_IN_ORDER) {
+        return step_ns * rank;
+    }
+    // All others follow at random. claim_due() draws that delay when the fixed part has passed.
+    int64_t delay_ns = step_ns * (RANKS_IN_ORDER + 1);
+    if (e->standby.spread_ns != NEVER) {
+        delay_ns += e->standby.spread_ns;
+    }
+    return delay_ns;
+}
+
+// Whether the server has yet to acknowledge a packet, or was slow to acknowledge the last (rule
+// J6).
+static bool is_link_busy(const struct engine *e)
+{
+    return link_ack_is_outstanding(e) || link_is_slow(e);
+}
+
+// Returns when this node should claim the role, or NEVER.
 static int64_t claim_ns(const struct engine *e, uint32_t rank)
 {
-    int64_t gap_ns = e->params.gap_ns;
+    // During a pause, another node's claim may still be waiting in the queue (rule J4).
+    int64_t pause_end_ns = e->suspend.quiet_until_ns;
     if (may_inherit(e)) {
-        return e->suspend.quiet_until_ns;
+        return pause_end_ns;
     }
-    int64_t at_ns = later(earliest_claim_ns(e), e->standby.blocked_ns);
-    at_ns += gap_ns / 4 * (rank <= RANKS_IN_ORDER ? rank : RANKS_IN_ORDER + 1);
-    at_ns += rank > RANKS_IN_ORDER && e->standby.spread_ns != NEVER ? e->standby.spread_ns : 0;
-    at_ns = later(at_ns, later(e->suspend.quiet_until_ns, e->lease.sent_ns + gap_ns / 8));
-    return !is_voting(e) && (link_ack_is_outstanding(e) || link_is_slow(e)) ? NEVER : at_ns;
+    // A claim would add to the server's load. Voting does not use acknowledgements (rule U1).
+    if (is_link_busy(e) && !is_voting(e)) {
+        return NEVER;
+    }
+
+    int64_t at_ns = later(earliest_claim_ns(e), e->standby.blocked_ns) + rank_delay_ns(e, rank);
+    // A new attempt follows this node's last lease message no sooner than a repeated claim would.
+    at_ns = later(at_ns, e->lease.sent_ns + e->params.gap_ns / 8);
+    return later(at_ns, pause_end_ns);
 }
 
-// Claims the role if the time has come. A low-ranked candidate first waits until all better-ranked
-// ones have had their chance, and then for a random delay (rule M5).
+// Claims the role if the time has come.
 static void claim_due(struct engine *e, struct effects *fx)
 {
     struct standby *standby = &e->standby;
@@ -109,11 +156,13 @@ static void claim_due(struct engine *e, struct effects *fx)
     if (!is_eligible(e) || e->now_ns < claim_ns(e, rank)) {
         return;
     }
-    if (rank > RANKS_IN_ORDER && standby->spread_ns == NEVER && !may_inherit(e)) {
+    bool is_successor = may_inherit(e);
+    // The first ranks have had their chance, so the others now draw their random delay (rule M5).
+    if (rank > RANKS_IN_ORDER && standby->spread_ns == NEVER && !is_successor) {
         standby->spread_ns = random_delay_ns(e);
         return;
     }
-    bool is_successor = may_inherit(e);
+
     standby->spread_ns = NEVER;
     standby->inherit_by_ns = LONG_AGO_NS;
     standby->owes_response = false;
@@ -133,6 +182,8 @@ static int64_t succession_delay_ns(const struct engine *e)
     return later(later(at_ns, e->suspend.quiet_until_ns), e->now_ns) - e->now_ns;
 }
 
+// Sends a `release` that quotes the leader's last message. It confirms a heartbeat or declines a
+// hand-over, and with `is_offer` it requests a hand-over.
 static void send_response(struct engine *e, bool is_offer, struct effects *fx)
 {
     struct message *m = lease_send_release(e, fx);
@@ -149,22 +200,26 @@ static bool preempts(const struct engine *e, node_id leader)
            e->config.preference.prefer > nodes_get(&e->nodes, leader)->preference.prefer;
 }
 
-// Handles the leader's heartbeat as a follower. The deputy also sets a timer for now. Timers fire
-// only when the receive queue is empty, so the deputy then knows that a later hand-over message
-// cannot be older than that timer (rule L5).
 static void handle_heartbeat(struct engine *e, node_id leader, const struct message *heartbeat)
 {
     struct standby *standby = &e->standby;
-    standby->relay_ns = NEVER;
+    standby->relay_ns = NEVER; // a newcomer has received this heartbeat too
     standby->inherit_by_ns = LONG_AGO_NS;
     standby->response_seq = heartbeat->lease.seq;
     standby->response_epoch = heartbeat->epoch;
+
     if (name_equal(heartbeat->lease.deputy, e->config.name)) {
+        // The deputy sets a timer for now, which handle_succession() relies on.
         standby->wake_ns = e->now_ns;
         // A leader that has lost to another gets no confirmation, which would count as support
         // (rule L4).
-        standby->owes_response |= heartbeat->lease.confirm && leader == e->lease_waits.leader;
+        if (heartbeat->lease.confirm && leader == e->lease_waits.leader) {
+            standby->owes_response = true;
+        }
     }
+
+    // A candidate with `preempt` and a higher `prefer` offers to take over, the best one first
+    // (rule L5). It does not while the leader asks for a confirmation, as during a hand-over.
     if (heartbeat->lease.confirm || !preempts(e, leader)) {
         standby->offer_ns = NEVER;
     } else if (standby->offer_ns == NEVER) {
@@ -172,23 +227,29 @@ static void handle_heartbeat(struct engine *e, node_id leader, const struct mess
     }
 }
 
-// Handles the message in which the leader hands over to this node (rule L5). Other nodes wait for
-// this node only for a limited time, and only within that time may it lead at once. The message may
-// have been queued, so the time is counted from when the receive queue was last empty.
+// Handles the `release` in which the leader names this node as its successor (rule L5).
 static void handle_succession(struct engine *e, const struct message *release)
 {
     struct standby *standby = &e->standby;
-    int64_t length_ns = earlier(release->lease.for_ms * NS_PER_MS, params_lease_ns(&e->params, 0));
     standby->response_seq = release->lease.seq;
     standby->response_epoch = release->epoch;
     standby->wake_ns = e->now_ns;
-    // If this node cannot lead, it declines the hand-over, so that other nodes need not wait for
-    // it.
+
+    // A node that cannot lead declines, so that the others need not wait for it.
     standby->owes_response = !is_eligible(e);
-    if (!standby->owes_response && release->epoch >= e->epoch.of_heartbeats) {
-        standby->inherit_by_ns =
-            standby->timer_ns + lease_less_margin_ns(length_ns) - e->params.gap_ns;
+    if (standby->owes_response) {
+        return;
     }
+    // Another leader has followed that one already.
+    if (release->epoch < e->epoch.of_heartbeats) {
+        return;
+    }
+
+    // The other nodes wait for this one for about a lease, and its claim must reach them in that
+    // time. The `release` may have waited in the queue, but only since the last timer, when the
+    // queue was empty. It was sent at most a gap before that.
+    int64_t length_ns = earlier(release->lease.for_ms * NS_PER_MS, params_lease_ns(&e->params, 0));
+    standby->inherit_by_ns = standby->timer_ns + lease_less_margin_ns(length_ns) - e->params.gap_ns;
 }
 
 void standby_received(struct engine *e, node_id sender, const struct message *m)
@@ -199,7 +260,7 @@ void standby_received(struct engine *e, node_id sender, const struct message *m)
     if (m->type == MESSAGE_BEAT) {
         handle_heartbeat(e, sender, m);
     } else if (m->type == MESSAGE_WAIT) {
-        e->standby.relay_ns = NEVER;
+        e->standby.relay_ns = NEVER; // another node has informed the newcomer
     } else if (m->type == MESSAGE_RELEASE && name_equal(m->successor, e->config.name)) {
         handle_succession(e, m);
     }
@@ -213,32 +274,45 @@ void standby_received(struct engine *e, node_id sender, const struct message *m)
 void standby_init_received(struct engine *e)
 {
     int64_t gap_ns = e->params.gap_ns;
-    bool is_long = e->lease_waits.length_ns > 2 * gap_ns + NS_PER_MS;
-    if (is_long && lease_waits_leader(e) != NULL && e->standby.relay_ns == NEVER) {
+    if (e->lease_waits.length_ns <= 2 * gap_ns + NS_PER_MS) {
+        return;
+    }
+    // The delay leaves the leader time to respond, and is random so that one `wait` is enough.
+    if (lease_waits_leader(e) != NULL && e->standby.relay_ns == NEVER) {
         e->standby.relay_ns = e->now_ns + gap_ns / 4 + random_up_to_ns(e, gap_ns / 2);
     }
 }
 
+// Sends a `wait`, which has the leader's name and nonce instead of this node's.
 static void relay_wait(struct engine *e, struct effects *fx)
 {
     const struct lease_wait *wait = lease_waits_leader(e);
-    if (wait != NULL && e->self.enabled) {
-        struct message *m = emit_send(e, fx, MESSAGE_WAIT);
-        m->node = nodes_name(&e->nodes, wait->who);
-        m->nonce = wait->nonce;
-        m->epoch = wait->epoch;
-        m->lease.seq = wait->seq;
-        int64_t extra_ns = e->lease_waits.deputy == SELF ? e->params.gap_ns : 0;
-        m->lease.for_ms = (uint32_t)((wait->end_ns + extra_ns - e->now_ns) / NS_PER_MS + 1);
+    if (wait == NULL || !e->self.enabled) {
+        return;
     }
+    // The newcomer is not the deputy, so it must wait for the extra gap.
+    int64_t end_ns = wait->end_ns;
+    if (e->lease_waits.deputy == SELF) {
+        end_ns += e->params.gap_ns;
+    }
+
+    struct message *m = emit_send(e, fx, MESSAGE_WAIT);
+    m->node = nodes_name(&e->nodes, wait->who);
+    m->nonce = wait->nonce;
+    m->epoch = wait->epoch;
+    m->lease.seq = wait->seq;
+    m->lease.for_ms = (uint32_t)((end_ns - e->now_ns) / NS_PER_MS + 1);
 }
 
 // --- Time --------------------------------------------------------------------------------------
 
+// Whether this node could lead at once if the leader handed over to it.
 static bool may_offer(const struct engine *e)
 {
-    return lease_waits_leader(e) != NULL && is_eligible(e) &&
-           lease_waits_others_end_ns(e, false) <= e->now_ns;
+    if (lease_waits_leader(e) == NULL || !is_eligible(e)) {
+        return false;
+    }
+    return lease_waits_others_end_ns(e, false) <= e->now_ns;
 }
 
 void standby_due(struct engine *e, struct effects *fx)
@@ -246,13 +320,16 @@ void standby_due(struct engine *e, struct effects *fx)
     struct standby *standby = &e->standby;
     bool is_idle = e->lease.state == LEASE_IDLE;
     standby->wake_ns = NEVER;
+    // After a stall, even a timer does not show that the queue is empty (rule J4).
     if (e->now_ns >= e->suspend.backlog_until_ns) {
         standby->timer_ns = e->now_ns;
     }
+
     if (standby->owes_response && is_idle) {
         send_response(e, false, fx);
     }
     standby->owes_response = false;
+
     if (e->now_ns >= standby->offer_ns) {
         standby->offer_ns = NEVER;
         if (is_idle && may_offer(e)) {
@@ -287,7 +364,7 @@ int64_t standby_due_ns(const struct engine *e)
     if (e->lease.state == LEASE_IDLE && is_eligible(e)) {
         at_ns = earlier(at_ns, claim_ns(e, candidate_rank(e)));
     }
-    // The driver logs the wait after this step.
+    // Nothing is due then, but the driver logs the unanswered wait after that step.
     if (standby_unanswered_ns(e) > e->now_ns) {
         at_ns = earlier(at_ns, standby_unanswered_ns(e));
     }

@@ -20,6 +20,7 @@ void standby_init_received(struct engine *e);
 // Sends this follower's responses and claims that are due. Call only for a timer input, because the
 // receive queue is empty then.
 void standby_due(struct engine *e, struct effects *fx);
+
 // While `hold` makes this node wait for a leader from which it has received nothing, returns the
 // time by which that leader should have responded; otherwise NEVER (rule L1).
 int64_t standby_unanswered_ns(const struct engine *e);

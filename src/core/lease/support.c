@@ -1,4 +1,18 @@
 // SPDX-License-Identifier: MIT
+// Decides which of two steady leaders stays when their partitions meet (rule L4). The higher epoch
+// would favour the newer leader, which is often just a node that was cut off and elected itself.
+// So the older leader stays if it has more "support": better evidence that a member follows it. A
+// leader has "backing" once a member has confirmed one of its heartbeats.
+//
+// The gap is 1.5 s and the lease 3 s. a leads with epoch 10, and b has confirmed that:
+//
+//    0 s   c is cut off.
+//    5 s   c has elected itself with epoch 20. It asks for confirmations, but gets none.
+//   30 s   c returns, and a reads its heartbeat. a has backing and c has none, so a stays, takes
+//          epoch 30, and sends a heartbeat at once.
+//   30 s   c reads that epoch, which is above its own. It has less support, so it yields.
+//
+// With equal support, a would have yielded to the higher epoch.
 #include "support.h"
 
 #include "candidates.h"
@@ -13,7 +27,8 @@ enum support {
     SUPPORT_RECENT, // a member has confirmed one within the last lease
 };
 
-// The time lasts long enough for a rival to read a heartbeat.
+// Whether the time lies within the last lease and gap. That is long enough for a rival to read a
+// heartbeat.
 static bool is_recent(const struct engine *e, int64_t at_ns)
 {
     return e->now_ns - at_ns < lease_length_ns(e) + e->params.gap_ns;
@@ -21,8 +36,6 @@ static bool is_recent(const struct engine *e, int64_t at_ns)
 
 // --- The members that can confirm ----------------------------------------------------------------
 
-// A firmware node looks like any other member, but never confirms. A member that has sent no lease
-// message is therefore asked only once in a term, unless it joins again.
 static bool may_confirm(const struct engine *e, node_id id)
 {
     if (id == SELF || id == NODE_ABSENT) {
@@ -31,7 +44,11 @@ static bool may_confirm(const struct engine *e, node_id id)
     const struct node *node = nodes_get(&e->nodes, id);
     // A rival's member list omits this leader's members for a moment, but ends no membership.
     bool is_member = node->seen || (node->member && node->is_actord);
-    if (!is_member || node->gone || node->one_way_ns != 0) {
+    if (!is_member) {
+        return false;
+    }
+    // It would not receive the heartbeat.
+    if (node->gone || node->one_way_ns != 0) {
         return false;
     }
     if (node->present && !node->heard) {
@@ -40,6 +57,8 @@ static bool may_confirm(const struct engine *e, node_id id)
     if (deputy_is_silent(e, id)) {
         return false;
     }
+    // A firmware node looks like any other member, but never confirms. A member that has sent no
+    // lease message is therefore asked only once in a term, unless it joins again.
     return node->can_respond || node->unconfirmed_ns < later(e->lease.claimed_ns, node->joined_ns);
 }
 
@@ -92,8 +111,8 @@ static enum support own_support(const struct engine *e)
 
 // --- Heartbeats ----------------------------------------------------------------------------------
 
-// A leader without backing asks each deputy that it names. A deputy that is not asked therefore
-// shows the backing, and an idle group sends no further key.
+// Whether the heartbeat shows backing without the key `backed`, which an idle group thus need not
+// send. A leader without backing asks each deputy that it names, so one that does not ask has it.
 static bool implies_backing(const struct message *heartbeat)
 {
     return !name_is_none(heartbeat->lease.deputy) && !heartbeat->lease.confirm;
@@ -104,6 +123,7 @@ void support_describe(const struct engine *e, struct message *heartbeat)
     enum support own = own_support(e);
     heartbeat->lease.alone = own == SUPPORT_ALONE;
     heartbeat->lease.backed = own == SUPPORT_RECENT;
+    // Older backing needs the key too if the heartbeat would otherwise show none.
     if (own == SUPPORT_BACKED && !implies_backing(heartbeat)) {
         heartbeat->lease.backed = true;
     }
@@ -135,6 +155,8 @@ bool support_exceeds(const struct engine *e, node_id rival, const struct message
     return own > support_of(heartbeat);
 }
 
+// A leader that receives but cannot send stays against its successor's first heartbeat, and takes
+// a new epoch. The successor never reads that epoch, and goes on with its own.
 bool support_shows_successor(const struct engine *e, const struct message *heartbeat)
 {
     // An older leader has not replaced this one, and support decides about a higher epoch.
@@ -145,10 +167,12 @@ bool support_shows_successor(const struct engine *e, const struct message *heart
     if (is_voting(e) || heartbeat->lease.passive) {
         return false;
     }
+    // A rival without backing may be the one that is cut off.
     if (support_of(heartbeat) < SUPPORT_BACKED) {
         return false;
     }
-    // A rival that receives this leader's new epoch has yielded within one round trip.
+    // A rival that receives this leader's new epoch has yielded within one round trip. Staying
+    // against a rival sets `confirmed_ns` too, if this leader has backing.
     int64_t round_trip_ns = 2 * e->params.gap_ns;
     return e->now_ns - e->lease.confirmed_ns > round_trip_ns;
 }
