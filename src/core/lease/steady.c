@@ -1,4 +1,22 @@
 // SPDX-License-Identifier: MIT
+// Decides which part of the steady leader's election handles each input, and in which order. The
+// election has four messages. With a `claim`, a node announces that it is about to lead. The leader
+// renews its lease with heartbeats (`beat`), and gives it up with a `release`. With `wait`, a third
+// node passes the leader's lease on to a newcomer. A `release` also carries whatever a node without
+// a lease has to send: confirmations, votes, and the heartbeats of ordinary members.
+//
+// The files read best in this order:
+//
+//   lease_waits.c   how long this node waits for the leases of others
+//   candidates.c    who may lead, and in which order
+//   standby.c       when this node claims the role
+//   lease.c         when it begins and ends to lead
+//   renewal.c       which heartbeats it sends, and which of them extend its lease
+//   deputy.c        whether the node that would take over is alive
+//   support.c       which of two leaders stays
+//
+// This file also drives the detection of dead members (liveness.c, silence.c) and voting (voter.c),
+// which use the same messages.
 #include "steady.h"
 
 #include "candidates.h"
@@ -31,6 +49,7 @@ void steady_link_up(struct engine *e)
 {
     silence_restart(e);
     lease_waits_resume(e);
+    // The lease has outlasted the outage (rule L9).
     if (holds_lease(e)) {
         lease_waits_lead(e);
     }
@@ -56,57 +75,82 @@ void steady_params_changed(struct engine *e)
 
 // --- Messages ----------------------------------------------------------------------------------
 
-// Whether a lease message may be from the sender's current process. On Serf it can overtake the
-// `vers` of a new process, so any nonce counts once the known process has left (rule H5).
+// Whether a lease message may be from the sender's current process, rather than an earlier one.
 static bool is_of_current_process(const struct node *node, const struct message *m)
 {
     // The `vers` of the process that responds to a question may have been lost (rule H6).
     if (silence_is_asked(node)) {
         return true;
     }
-    return node->incarnation == 0 || node->incarnation == m->nonce || node->is_end_reported;
+    // On Serf, the message can overtake the `vers` of a new process, so any nonce counts once the
+    // known process has left (rule H5).
+    if (node->is_end_reported) {
+        return true;
+    }
+    return node->incarnation == 0 || node->incarnation == m->nonce;
 }
 
-// Marks the message's sender as alive. Skipped for a delayed message from an earlier process with
-// the same name, and for a `wait` message, which carries the leader's name but is sent by another
-// node.
+// Records what a lease message shows about its sender, above all that it is alive.
 static void note_sender(struct engine *e, node_id sender, const struct message *m,
                         struct effects *fx)
 {
-    if (m->type != MESSAGE_WAIT && sender != SELF &&
-        is_of_current_process(nodes_get(&e->nodes, sender), m)) {
-        failure_detector_note_sender(e, m, fx);
-        index_channel_works(e, sender);
-        liveness_received(e, sender, m);
-        voter_note_settings(e, sender, m, fx);
-        if (m->type == MESSAGE_BEAT) {
-            candidates_note_work(e, sender, m);
-        }
+    // A `wait` has the leader's name, but comes from another node.
+    if (m->type == MESSAGE_WAIT) {
+        return;
+    }
+    // The message is from another process of this node's name, or an earlier one of the sender's.
+    if (sender == SELF || !is_of_current_process(nodes_get(&e->nodes, sender), m)) {
+        return;
+    }
+
+    failure_detector_note_sender(e, m, fx);
+    index_channel_works(e, sender);
+    liveness_received(e, sender, m);
+    voter_note_settings(e, sender, m, fx);
+    if (m->type == MESSAGE_BEAT) {
+        candidates_note_work(e, sender, m);
     }
 }
 
+// Takes the sender of a heartbeat for the leader, and reports a new one to the application.
 static void follow(struct engine *e, node_id sender, const struct message *heartbeat,
                    struct effects *fx)
 {
-    if (!holds_lease(e) && lease_waits_follow(e, sender, heartbeat) && sender != SELF) {
-        struct event *event = emit_event(fx, EVENT_STEADY_PING);
-        event->who = nodes_name(&e->nodes, sender);
-        event->epoch = heartbeat->epoch;
-        if (!heartbeat->lease.work) {
-            candidates_announce_request(e); // the leader may be idle, and have missed the last one
-        }
+    if (holds_lease(e)) {
+        return;
+    }
+    bool is_new = lease_waits_follow(e, sender, heartbeat);
+    if (!is_new || sender == SELF) {
+        return;
+    }
+
+    struct event *event = emit_event(fx, EVENT_STEADY_PING);
+    event->who = nodes_name(&e->nodes, sender);
+    event->epoch = heartbeat->epoch;
+    // An idle leader gives way to a program, but may have missed this one's request (rule L2).
+    if (!heartbeat->lease.work) {
+        candidates_announce_request(e);
     }
 }
 
 // Applications forget a leader that leaves, although only its messages may have been lost.
 void steady_note_effects(struct engine *e, const struct effects *fx)
 {
+    if (e->lease_waits.leader == NODE_ABSENT) {
+        return;
+    }
+
+    // The step's last event about the leader decides.
     bool has_left = false;
-    for (uint32_t i = 0; e->lease_waits.leader != NODE_ABSENT && i < fx->count; i++) {
+    for (uint32_t i = 0; i < fx->count; i++) {
         const struct event *event = &fx->items[i].event;
-        if (fx->items[i].type == EFFECT_EVENT &&
-            (event->type == EVENT_LEAVE || event->type == EVENT_STEADY_PING) &&
-            name_equal(event->who, nodes_name(&e->nodes, e->lease_waits.leader))) {
+        if (fx->items[i].type != EFFECT_EVENT) {
+            continue;
+        }
+        if (event->type != EVENT_LEAVE && event->type != EVENT_STEADY_PING) {
+            continue;
+        }
+        if (name_equal(event->who, nodes_name(&e->nodes, e->lease_waits.leader))) {
             has_left = event->type == EVENT_LEAVE;
         }
     }
@@ -115,14 +159,19 @@ void steady_note_effects(struct engine *e, const struct effects *fx)
     }
 }
 
-// Whether to ignore a heartbeat because its sender is one-way. Such a leader must not keep the
-// other nodes from electing a new one (rule F6). A heartbeat that names a deputy is accepted,
-// because it shows that the sender receives from other nodes. Under voting, such a leader loses its
-// lease, unless the witness supports it.
+// Whether to ignore a heartbeat because its sender is one-way: it sends, but does not receive. Such
+// a leader must not keep the other nodes from electing a new one (rules F6, L4).
 static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
 {
-    return nodes_get(&e->nodes, sender)->one_way_ns != 0 && m->type == MESSAGE_BEAT &&
-           name_is_none(m->lease.deputy) && !is_voting(e);
+    if (m->type != MESSAGE_BEAT || nodes_get(&e->nodes, sender)->one_way_ns == 0) {
+        return false;
+    }
+    // Under voting, such a leader loses its lease anyway, unless the witness supports it.
+    if (is_voting(e)) {
+        return false;
+    }
+    // A heartbeat that names a deputy shows that its sender does receive from other nodes.
+    return name_is_none(m->lease.deputy);
 }
 
 static void handle_lease_message(struct engine *e, const struct message *m, struct effects *fx)
@@ -134,12 +183,16 @@ static void handle_lease_message(struct engine *e, const struct message *m, stru
     if (is_ignored(e, sender, m)) {
         return;
     }
+
     note_sender(e, sender, m, fx);
     bool is_current = lease_waits_received(e, sender, m);
     if (m->type == MESSAGE_RELEASE && !name_is_none(m->successor)) {
         lease_waits_for_successor(e, node_cache_intern(e, m->successor), m);
     }
     epoch_seen(e, m);
+
+    // A duplicate or overtaken message has no further effect on the election. A `wait` repeats the
+    // leader's sequence number, so it may look like one.
     if (is_current || m->type == MESSAGE_WAIT) {
         lease_received(e, sender, m, fx);
         if (m->type == MESSAGE_BEAT) {
@@ -155,35 +208,51 @@ void steady_before_vers(struct engine *e, const struct message *vers)
     liveness_vers_received(e, vers);
 }
 
-void steady_received(struct engine *e, const struct message *m, struct effects *fx)
+static void handle_init(struct engine *e, const struct message *m)
 {
-    if (!e->config.has_roster) {
-        return;
-    }
-    if (message_is_lease_type(m->type)) {
-        handle_lease_message(e, m, fx);
-    } else if (m->type == MESSAGE_INIT) {
-        node_id sender = node_cache_intern(e, m->node);
-        renewal_init_received(e);
-        standby_init_received(e);
-        candidates_announce_request(e);
-        lease_waits_init_received(e, sender);
-        liveness_received(e, sender, m);
-        // A restart or reconnection explains the member lists that the sender has failed to publish
-        // (rule L2).
-        index_forget_misses(e, sender);
+    node_id sender = node_cache_intern(e, m->node);
+    // The newcomer must learn of a running lease, and of a program that wants the role.
+    renewal_init_received(e);
+    standby_init_received(e);
+    candidates_announce_request(e);
+
+    lease_waits_init_received(e, sender);
+    liveness_received(e, sender, m);
+    // A restart or reconnection explains the member lists that the sender has failed to publish
+    // (rule L2).
+    index_forget_misses(e, sender);
+    voter_forget(e, m->node);
+}
+
+static void handle_vers(struct engine *e, const struct message *m, struct effects *fx)
+{
+    if (m->left) {
+        voter_forget(e, m->node);
     } else if (!is_python_params(m)) {
-        lease_epoch_reported(e, m->epoch);
-        epoch_raise(e, m->epoch);
-    }
-    if (m->type == MESSAGE_VERS && !is_python_params(m) && !m->left) {
         candidates_note_work(e, node_cache_intern(e, m->node), m);
         voter_note_settings(e, node_cache_intern(e, m->node), m, fx);
     }
-    if (m->type == MESSAGE_INIT || (m->type == MESSAGE_VERS && m->left)) {
-        voter_forget(e, m->node);
+}
+
+void steady_received(struct engine *e, const struct message *m, struct effects *fx)
+{
+    if (!e->config.has_roster) {
+        return; // lease messages travel on the channel of the member lists
     }
-    if (m->type == MESSAGE_VIEW) {
+
+    if (message_is_lease_type(m->type)) {
+        handle_lease_message(e, m, fx);
+    } else if (m->type == MESSAGE_INIT) {
+        handle_init(e, m);
+    } else if (!is_python_params(m)) {
+        // A `vers` or member list has the highest epoch that its sender knows (rule L8).
+        lease_epoch_reported(e, m->epoch);
+        epoch_raise(e, m->epoch);
+    }
+
+    if (m->type == MESSAGE_VERS) {
+        handle_vers(e, m, fx);
+    } else if (m->type == MESSAGE_VIEW) {
         failure_detector_view_received(e, m, fx);
     }
     silence_received(e, m);
@@ -191,34 +260,44 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
 
 // --- Other inputs ------------------------------------------------------------------------------
 
-// Handles a report that a process is gone. If this node is claiming the role and still waiting for
-// that process's lease to expire, it restarts the claim as a forced one, which skips that wait
-// (rule L6).
+// Handles a transport's report that a process is gone. This node may then skip the wait for that
+// process's lease (rule L6).
 static void note_gone(struct engine *e, const struct peer *peer, struct effects *fx)
 {
     node_id id = nodes_find(&e->nodes, peer->name);
-    if (id == NODE_UNKNOWN || id == SELF || e->config.takeover != TAKEOVER_AT_ONCE ||
-        is_voting(e)) {
+    if (id == NODE_UNKNOWN || id == SELF) {
         return;
     }
+    // The setting `takeover` can rule that out, and under voting only the votes count.
+    if (e->config.takeover != TAKEOVER_AT_ONCE || is_voting(e)) {
+        return;
+    }
+    // So does the setting `hold`, since a leader may not know that its connection has ended.
     if (trusts_only_lease(e)) {
-        return; // the leader may not know that its connection has ended
+        return;
     }
     lease_waits_gone(e, id, peer->incarnation);
+
+    // An ordinary claim that is in progress starts again as a forced one, if that leads sooner.
+    if (e->lease.state != LEASE_CLAIMING || e->lease.is_forced) {
+        return;
+    }
     int64_t forced_ns = later(lease_waits_end_ns(e, true), e->now_ns + e->params.gap_ns);
-    if (e->lease.state == LEASE_CLAIMING && !e->lease.is_forced &&
-        lease_waits_end_ns(e, false) > forced_ns) {
+    if (lease_waits_end_ns(e, false) > forced_ns) {
         lease_claim(e, false, fx);
     }
 }
 
-// Records an epoch that future epochs must exceed. A follower broadcasts it, so that the leader
-// learns of it and switches to a higher one (rule L8).
+// Records an epoch that future epochs must exceed (rule L8).
 static void raise_epoch(struct engine *e, int64_t epoch, struct effects *fx)
 {
     bool is_higher = epoch > highest_epoch(e);
     epoch_raise(e, epoch);
-    if (is_higher && is_linked(e) && e->self.enabled && !holds_lease(e)) {
+    if (!is_higher || holds_lease(e)) {
+        return;
+    }
+    // A follower sends the epoch in a `vers`, so that the leader takes a higher one.
+    if (is_linked(e) && e->self.enabled) {
         vers_send(e, fx);
     }
 }
@@ -231,8 +310,20 @@ static node_id find_successor(const struct engine *e, struct name name)
 
 bool steady_may_hand_over(const struct engine *e, struct name successor)
 {
-    return e->lease.state == LEASE_LEADING && is_linked(e) &&
-           find_successor(e, successor) != NODE_ABSENT;
+    if (e->lease.state != LEASE_LEADING || !is_linked(e)) {
+        return false;
+    }
+    return find_successor(e, successor) != NODE_ABSENT;
+}
+
+// This node's own name withdraws an earlier request.
+static void request_hand_over(struct engine *e, struct name successor)
+{
+    if (steady_may_hand_over(e, successor)) {
+        lease_hand_over(e, find_successor(e, successor));
+    } else if (name_equal(successor, e->config.name)) {
+        lease_cancel_hand_over(e);
+    }
 }
 
 void steady_input(struct engine *e, const struct input *input, struct effects *fx)
@@ -245,10 +336,8 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
         epoch_set_clock(e, input->number);
     } else if (input->type == INPUT_EPOCH) {
         raise_epoch(e, input->number, fx);
-    } else if (input->type == INPUT_HAND_OVER_STEADY && steady_may_hand_over(e, input->name)) {
-        lease_hand_over(e, find_successor(e, input->name));
-    } else if (input->type == INPUT_HAND_OVER_STEADY && name_equal(input->name, e->config.name)) {
-        lease_cancel_hand_over(e);
+    } else if (input->type == INPUT_HAND_OVER_STEADY) {
+        request_hand_over(e, input->name);
     } else if (input->type == INPUT_RETAIN) {
         lease_retain(e, input->number != 0, fx);
     } else if (input->type == INPUT_WORK) {
@@ -274,26 +363,35 @@ void steady_expire(struct engine *e, struct effects *fx)
     lease_expire(e, fx);
 }
 
+// Returns when a silent leader times out. During a pause, its heartbeat may still be waiting in the
+// queue (rule J4).
 static int64_t timeout_ns(const struct engine *e)
 {
     return later(lease_waits_timeout_ns(e), e->suspend.quiet_until_ns);
 }
 
+// Lets a leader leave the group whose lease has run out in silence (rule L1).
 static void time_out_leader(struct engine *e, struct effects *fx)
 {
-    node_id silent = e->now_ns >= timeout_ns(e) ? lease_waits_take_timed_out(e) : NODE_ABSENT;
-    if (silent != NODE_ABSENT && !nodes_get(&e->nodes, silent)->gone) {
-        emit_note(fx, NOTE_LEASE_EXPIRED, nodes_name(&e->nodes, silent));
-        failure_detector_lease_ended(e, silent, fx);
-        // Forget the member lists that this leader failed to publish. Its failure explains them, so
-        // they are no sign of a partition (rule L2).
-        index_forget_misses(e, silent);
+    if (e->now_ns < timeout_ns(e)) {
+        return;
     }
+    node_id silent = lease_waits_take_timed_out(e);
+    if (silent == NODE_ABSENT || nodes_get(&e->nodes, silent)->gone) {
+        return;
+    }
+
+    emit_note(fx, NOTE_LEASE_EXPIRED, nodes_name(&e->nodes, silent));
+    failure_detector_lease_ended(e, silent, fx);
+    // Its failure explains the member lists that it has not published, so they are no sign of a
+    // blocked channel (rule L2).
+    index_forget_misses(e, silent);
 }
 
-// Returns when to send a lease message for rules H5 and H6. A claimant sends often enough anyway,
-// and a lapsing node must send nothing.
-static int64_t sign_of_life_ns(const struct engine *e)
+// Returns when this node must show that it is alive, or ask another member to (rules H5, H6). Any
+// lease message does that. A claimant sends often enough anyway, and a lapsing node must send
+// nothing.
+static int64_t member_heartbeat_ns(const struct engine *e)
 {
     int64_t at_ns = earlier(liveness_send_ns(e), silence_send_ns(e));
     if (holds_lease(e)) {
@@ -302,18 +400,24 @@ static int64_t sign_of_life_ns(const struct engine *e)
     return e->lease.state == LEASE_IDLE ? at_ns : NEVER;
 }
 
-// A node that learns of this one from a heartbeat must know whether it takes turns (rule H6).
+// Whether a `vers` must precede the member heartbeat. A node that learns of this one from that
+// heartbeat must know whether it takes turns (rule H6).
 static bool must_introduce(const struct engine *e)
 {
-    if (!e->join.has_joined || has_promised_heartbeat(e) || e->silence.target != NODE_ABSENT) {
+    if (!e->join.has_joined) {
+        return false;
+    }
+    // The rule covers neither a heartbeat that was promised (rule H5), nor one that asks another
+    // node.
+    if (has_promised_heartbeat(e) || e->silence.target != NODE_ABSENT) {
         return false;
     }
     return e->vers.introduce || !is_ready(e);
 }
 
-static void send_sign_of_life(struct engine *e, struct effects *fx)
+static void member_heartbeat_due(struct engine *e, struct effects *fx)
 {
-    if (e->now_ns < sign_of_life_ns(e)) {
+    if (e->now_ns < member_heartbeat_ns(e)) {
         return;
     }
     if (holds_lease(e)) {
@@ -332,12 +436,13 @@ void steady_due(struct engine *e, bool is_timer, struct effects *fx)
         return;
     }
     silence_schedule_response(e);
+    // These conclude something from silence, so all queued messages must have been read (rule J4).
     if (is_timer) {
         time_out_leader(e, fx);
         standby_due(e, fx);
         liveness_check(e, fx);
         silence_check(e, fx);
-        send_sign_of_life(e, fx);
+        member_heartbeat_due(e, fx);
     }
     candidates_review_idleness(e);
     lease_due(e, is_timer, fx);
@@ -350,7 +455,7 @@ int64_t steady_due_ns(const struct engine *e)
         return lease_due_ns(e);
     }
     int64_t at_ns = earlier(lease_due_ns(e), standby_due_ns(e));
-    at_ns = earlier(at_ns, earlier(liveness_due_ns(e), sign_of_life_ns(e)));
+    at_ns = earlier(at_ns, earlier(liveness_due_ns(e), member_heartbeat_ns(e)));
     at_ns = earlier(at_ns, earlier(silence_due_ns(e), voter_due_ns(e)));
     return later(earlier(at_ns, timeout_ns(e)), e->now_ns);
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Entry points for electing the steady leader. They forward the engine's inputs to the modules for
-// this node's lease (lease.h), other nodes' leases (lease_waits.h) and follower duties (standby.h).
+// Entry points for electing the steady leader. steady.c lists the modules behind them.
 #ifndef CORE_LEASE_STEADY_H
 #define CORE_LEASE_STEADY_H
 
