@@ -1,4 +1,14 @@
 // SPDX-License-Identifier: MIT
+// Decides whether this process has been stalled, and for how long it then pauses (rule J4). The
+// only sign of a stall is a timer that is late. Messages may have queued up meanwhile, so during
+// the pause the node reads them, and neither sends a beacon nor begins a role.
+//
+// With a gap of 1.5 s and a cycle of 10 s, for a timer that was due at 10 s:
+//
+//   runs at 10.05 s   That is within the slack of 0.085 s, so nothing happens.
+//   runs at 10.5 s    The node pauses for a tenth of a gap, until 10.65 s.
+//   runs at 12 s      That is more than half a gap late. The node drops what it had planned, and
+//                     pauses for a gap, until 13.5 s.
 #include "suspend.h"
 
 #include "beacon_recv.h"
@@ -41,23 +51,30 @@ static void handle_late_timer(struct engine *e, struct effects *fx)
     vers_cancel_params(e);
     beacon_recv_cancel_timer(e);
     e->suspend.quiet_until_ns = e->suspend.backlog_until_ns = e->now_ns + e->params.gap_ns;
+
+    // After two periods, the node introduces itself again (rule M1).
     if (e->now_ns - e->suspend.armed_ns > 2 * beacon_period_ns(e)) {
         vers_introduce_again(e);
     }
     join_after_suspend(e);
 }
 
-// Detects a late timer (rule J4). Even after a small delay, unread messages may be queued, so this
-// node neither sends nor takes a role for a tenth of a gap.
 void suspend_detect(struct engine *e, struct effects *fx)
 {
-    int64_t late_ns = e->suspend.armed_ns != NEVER ? e->now_ns - e->suspend.armed_ns : 0;
+    struct suspend_state *suspend = &e->suspend;
+    if (suspend->armed_ns == NEVER) {
+        return;
+    }
+    int64_t late_ns = e->now_ns - suspend->armed_ns;
     if (late_ns > e->params.gap_ns / 2) {
         handle_late_timer(e, fx);
-    } else if (late_ns > params_slack_ns(&e->params) &&
-               e->suspend.armed_ns != e->suspend.quiet_until_ns) {
-        e->suspend.quiet_until_ns =
-            later(e->suspend.quiet_until_ns, e->now_ns + e->params.gap_ns / 10);
-        e->suspend.backlog_until_ns = later(e->suspend.backlog_until_ns, e->suspend.quiet_until_ns);
+        return;
+    }
+
+    // Even after a small delay, unread messages may be queued. The timer that ends a pause starts
+    // no further one, or a busy host would pause for ever.
+    if (late_ns > params_slack_ns(&e->params) && suspend->armed_ns != suspend->quiet_until_ns) {
+        suspend->quiet_until_ns = later(suspend->quiet_until_ns, e->now_ns + e->params.gap_ns / 10);
+        suspend->backlog_until_ns = later(suspend->backlog_until_ns, suspend->quiet_until_ns);
     }
 }

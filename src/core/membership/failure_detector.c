@@ -1,4 +1,18 @@
 // SPDX-License-Identifier: MIT
+// Decides when another node joins the group and when it leaves (rules H1, H4), and keeps what is
+// known of each node: whether it is alive, whether it is ready, and which process it is.
+//
+// A node joins at its first message, or when the transport reports it as present. It leaves when
+// it sends `left`, when the transport reports it as gone, as a broker does with a will, or when it
+// has been silent for too long. Reports may be late or wrong, so a later message overrules them.
+// With a gap of 1.5 s:
+//
+//   10.0 s   The broker reports that b is gone, and b leaves.
+//   10.4 s   A beacon of b arrives. It may have been sent before the report, so b stays gone.
+//   12.0 s   Another message of b arrives. The report was wrong, and b joins again.
+//
+// A process is identified by its random nonce, here called its "incarnation". lease/silence.c and
+// doubt.c ask a silent member before it leaves.
 #include "failure_detector.h"
 
 #include "absence.h"
@@ -18,6 +32,8 @@ void failure_detector_init(struct engine *e)
     self->is_actord = self->heard = true;
 }
 
+// --- The events `join` and `leave` ---------------------------------------------------------------
+
 static void join_member(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -34,6 +50,8 @@ static void join_member(struct engine *e, node_id id, struct effects *fx)
 #endif
 }
 
+// The leave of a leader whose lease has timed out is "tentative", until that leader has been asked
+// without a response, or its end is known otherwise (rule H6).
 static void confirm_leave(struct engine *e, node_id id, enum member_reason reason,
                           struct effects *fx)
 {
@@ -67,8 +85,11 @@ static void leave_member(struct engine *e, node_id id, enum member_reason reason
     }
 }
 
-// Whether `incarnation` belongs to a different process than the known one (rule H1).
-static bool is_outdated(const struct node *node, uint64_t incarnation)
+// --- Reports that a node is gone or present (rule H1) --------------------------------------------
+
+// Whether `incarnation` belongs to a different process than the known one. 0 stands for an unknown
+// process.
+static bool is_other_process(const struct node *node, uint64_t incarnation)
 {
     return incarnation != 0 && node->incarnation != 0 && node->incarnation != incarnation;
 }
@@ -83,7 +104,8 @@ static void note_start(struct engine *e, node_id id, struct effects *fx)
     }
 }
 
-// Returns whether the node can respond. It is then asked, and leaves only if it does not (rule H6).
+// Makes a silent member a suspect if it can respond to questions. Returns whether the node is being
+// asked, and so leaves only if it does not respond (rule H6).
 static bool ask_first(struct engine *e, struct node *node)
 {
 #if CORE_HAS_LEASE
@@ -105,13 +127,18 @@ static void mark_gone(struct engine *e, node_id id, enum member_reason reason, s
         node->gone_ns = e->now_ns;
     }
     node->stays_in_rotation = false;
-    node->has_left |= reason == MEMBER_LEFT;
+    if (reason == MEMBER_LEFT) {
+        node->has_left = true;
+    }
+
+    // A member that has announced its absence stays a member (rule S5).
     if (!absence_begins(e, id)) {
         leave_member(e, id, reason, fx);
     }
     ranks_update_and_invalidate(e, id, fx);
 }
 
+// Marks the node as gone and no longer present. If it has the turn, that ends early (rule H2).
 static void note_gone(struct engine *e, node_id id, enum member_reason reason, struct effects *fx)
 {
     nodes_get(&e->nodes, id)->present = false;
@@ -124,13 +151,20 @@ static void note_gone(struct engine *e, node_id id, enum member_reason reason, s
 void failure_detector_gone(struct engine *e, const struct peer *peer, struct effects *fx)
 {
     node_id id = nodes_find(&e->nodes, peer->name);
-    if (id == NODE_UNKNOWN || id == SELF ||
-        is_outdated(nodes_get(&e->nodes, id), peer->incarnation)) {
+    if (id == NODE_UNKNOWN || id == SELF) {
         return;
     }
+    // The report is about another process of that name.
+    if (is_other_process(nodes_get(&e->nodes, id), peer->incarnation)) {
+        return;
+    }
+
     note_gone(e, id, MEMBER_LOST, fx);
 #if CORE_HAS_LEASE
-    e->suspicions += e->config.misses_crashes; // the host may return (rule H6)
+    // On Serf, the return of the node's Serf agent makes it no member, so it must be asked (H6).
+    if (e->config.misses_crashes) {
+        e->suspicions++;
+    }
 #endif
 }
 
@@ -138,12 +172,13 @@ void failure_detector_gone(struct engine *e, const struct peer *peer, struct eff
 static void mark_alive(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    if (node->gone && ring_at(&e->turn.ring, 0) == id) {
-        handover_stop(e);
-    }
     if (node->gone) {
+        if (ring_at(&e->turn.ring, 0) == id) {
+            handover_stop(e); // its turn goes on after all (rule H2)
+        }
         drain_returned(e, id);
     }
+
     node->gone = node->has_left = node->is_suspect = false;
     ranks_readmit(e, id);
     absence_ends(e, id);
@@ -195,7 +230,7 @@ void failure_detector_present(struct engine *e, const struct peer *peer, struct 
     }
     struct node *node = nodes_get(&e->nodes, id);
     send_ring_to_returned(e, node, fx);
-    if (is_outdated(node, peer->incarnation)) {
+    if (is_other_process(node, peer->incarnation)) {
         node->heard = false;
         note_start(e, id, fx);
     }
@@ -203,6 +238,8 @@ void failure_detector_present(struct engine *e, const struct peer *peer, struct 
     node->incarnation = peer->incarnation;
     mark_alive(e, id, fx);
 }
+
+// --- What a message shows about its sender -------------------------------------------------------
 
 // Logs a warning the first time a node is seen to run an unsupported release, and again if it is
 // upgraded and later downgraded (rule O1).
@@ -216,13 +253,16 @@ static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effe
     node->is_legacy = is_legacy;
 }
 
-// Whether a message shows the return of a process that has only just gone. Gossip may deliver an
-// `init` after the `left` of its process, so there a return takes an `init` and a `vers` (rule H1).
+// Returns whether a message shows the return of a process that has only just gone (rule H1).
 static bool note_return(const struct engine *e, struct node *node, const struct message *m)
 {
-    if (!CORE_HAS_PRESENCE || !e->config.misses_crashes || !node->has_left) {
+    bool has_left_on_serf = CORE_HAS_PRESENCE && e->config.misses_crashes && node->has_left;
+    if (!has_left_on_serf) {
         return m->type == MESSAGE_INIT;
     }
+
+    // Gossip may deliver an `init` after the `left` of its process. A return therefore takes an
+    // `init` and a `vers`, in either order.
     if (m->type == MESSAGE_VERS) {
         node->last_message_ns = e->now_ns;
         return node->joined_ns > node->gone_ns;
@@ -230,8 +270,9 @@ static bool note_return(const struct engine *e, struct node *node, const struct 
     return m->type == MESSAGE_INIT && node->last_message_ns > node->gone_ns;
 }
 
-// Whether the message is only a heartbeat. Its sender may be a node of release 0.7.0 that is not
-// ready and has not announced that, and must then not be expected to take a turn (rule H6).
+// Whether the message is only a member's heartbeat that promises no further one. Its sender may be
+// a node of release 0.7.0 that is not ready and has not announced that, and must then not be
+// expected to take a turn (rule H6).
 static bool is_bare_response(const struct message *m)
 {
 #if CORE_HAS_LEASE
@@ -246,15 +287,28 @@ static bool is_bare_response(const struct message *m)
 #endif
 }
 
-// Marks the sender of a message as alive (rule H1). The exception is a message that arrives within
-// a gap after its sender was reported as gone, since it may have been sent before. A return, or a
-// message from a new process, always counts.
-static void note_alive(struct engine *e, node_id id, const struct message *m, struct effects *fx)
+// Whether the message may have been sent before its sender was reported as gone, and so does not
+// show that the sender is alive (rule H1).
+static bool was_in_flight(const struct engine *e, struct node *node, const struct message *m)
+{
+    // The report was not about the process that has sent the message.
+    if (!node->gone || is_other_process(node, m->nonce)) {
+        return false;
+    }
+    // No message takes a gap or longer.
+    if (e->now_ns - node->gone_ns >= e->params.gap_ns) {
+        return false;
+    }
+    return !note_return(e, node, m);
+}
+
+// Records what kind of node the sender is. Even a delayed message shows that.
+static void note_kind(struct engine *e, node_id id, const struct message *m, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    bool in_flight = node->gone && !is_outdated(node, m->nonce) &&
-                     e->now_ns - node->gone_ns < e->params.gap_ns && !note_return(e, node, m);
-    node->heard |= !is_bare_response(m);
+    if (!is_bare_response(m)) {
+        node->heard = true;
+    }
     if (message_is_lease_type(m->type)) {
         node->is_actord = true;
         node->timed_out = false;
@@ -265,24 +319,43 @@ static void note_alive(struct engine *e, node_id id, const struct message *m, st
             node->needs_lists = !m->minimal;
         }
     }
-    if (in_flight) {
+}
+
+// On Serf, a new process may be the first sign that the old one has crashed. The member then leaves
+// before it joins again, unless it has already left or is away (rule H4).
+static void report_unnoticed_crash(struct engine *e, node_id id, uint64_t nonce, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    if (is_other_process(node, nonce) && !node->is_end_reported && !node->is_away) {
+        leave_member(e, id, MEMBER_LOST, fx);
+    }
+    node->is_end_reported = false;
+}
+
+// Marks the sender of a message as alive, unless the message was in flight.
+static void note_alive(struct engine *e, node_id id, const struct message *m, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    note_kind(e, id, m, fx);
+    if (was_in_flight(e, node, m)) {
         return;
     }
-    // On Serf, a new process may be the first sign that the old one has crashed (rule H4).
+
     if (CORE_HAS_PRESENCE && e->config.misses_crashes && m->nonce != 0) {
-        if (is_outdated(node, m->nonce) && !node->is_end_reported && !node->is_away) {
-            leave_member(e, id, MEMBER_LOST, fx);
-        }
-        node->is_end_reported = false;
+        report_unnoticed_crash(e, id, m->nonce, fx);
     }
-    if (m->type == MESSAGE_INIT || is_outdated(node, m->nonce)) {
+    if (m->type == MESSAGE_INIT || is_other_process(node, m->nonce)) {
         note_start(e, id, fx);
     }
-    node->can_respond |= message_is_lease_type(m->type);
+    if (message_is_lease_type(m->type)) {
+        node->can_respond = true;
+    }
     node->last_message_ns = e->now_ns;
     if (m->nonce != 0) {
         node->incarnation = m->nonce;
     }
+
+    // A `vers` announces or cancels an absence, and any other message ends one (rule S5).
     if (m->type == MESSAGE_VERS) {
         absence_received(e, id, m->away_s);
     } else if (node->is_away) {
@@ -310,19 +383,47 @@ static void note_readiness(struct engine *e, node_id id, const struct message *m
     }
 }
 
-// Marks the sender of `left` as gone, unless the message is a delayed one from an earlier process
-// with the same name.
+void failure_detector_note_sender(struct engine *e, const struct message *m, struct effects *fx)
+{
+    // A `hist` does not name its sender, and only shows whether its head is ready.
+    bool is_hist = m->type == MESSAGE_HIST;
+    node_id id = node_cache_intern(e, is_hist ? m->history.names[0] : m->node);
+    const struct node *node = nodes_get(&e->nodes, id);
+    bool was_ready_head = node->ready != READY_NO && ring_at(&e->turn.ring, 0) == id;
+    bool is_new = !node->heard || m->type == MESSAGE_INIT;
+    note_readiness(e, id, m);
+    if (is_hist) {
+        return;
+    }
+
+    // The head is no longer ready, so its turn has ended and another node may take over (rules J2,
+    // H2).
+    if (was_ready_head && m->type == MESSAGE_VERS && m->unready) {
+        handover_start(e, true);
+    }
+    note_alive(e, id, m, fx);
+    schedule_note_message(e, id, is_new);
+    if (m->type == MESSAGE_VERS) {
+        preference_received(e, id, m->preference);
+    }
+    ranks_update_and_invalidate(e, id, fx);
+}
+
 bool failure_detector_left(struct engine *e, const struct message *m, struct effects *fx)
 {
     node_id id = nodes_find(&e->nodes, m->node);
-    if (id != NODE_UNKNOWN && !is_outdated(nodes_get(&e->nodes, id), m->nonce)) {
-        absence_received(e, id, m->away_s);
-        bool drained = drain_left(e, id);
-        note_gone(e, id, MEMBER_LEFT, fx);
-        return drained;
+    // A delayed `left` of an earlier process must not remove the present one.
+    if (id == NODE_UNKNOWN || is_other_process(nodes_get(&e->nodes, id), m->nonce)) {
+        return false;
     }
-    return false;
+
+    absence_received(e, id, m->away_s);
+    bool drained = drain_left(e, id);
+    note_gone(e, id, MEMBER_LEFT, fx);
+    return drained;
 }
+
+// --- Silent nodes (rule H4) ----------------------------------------------------------------------
 
 void failure_detector_expired(struct engine *e, node_id id, struct effects *fx)
 {
@@ -330,7 +431,7 @@ void failure_detector_expired(struct engine *e, node_id id, struct effects *fx)
 }
 
 // Marks a node as gone because it has been silent for too long. `gone_ns` is backdated by a gap,
-// because note_alive() would otherwise dismiss the node's next message as delayed (rule H1).
+// because was_in_flight() would otherwise dismiss the node's next message as delayed (rule H1).
 static void mark_expired(struct engine *e, node_id id, struct effects *fx)
 {
     mark_gone(e, id, MEMBER_EXPIRED, fx);
@@ -374,11 +475,15 @@ void failure_detector_vanished(struct engine *e, node_id id, struct effects *fx)
 void failure_detector_view_received(struct engine *e, const struct message *view,
                                     struct effects *fx)
 {
-    node_id sender =
-        view->turn > 0 ? nodes_find(&e->nodes, view->members.names[view->turn - 1]) : NODE_UNKNOWN;
+    // Only the turn holder identifies itself in a list, by its position in `turn` (rule S1).
+    if (view->turn == 0) {
+        return;
+    }
+    node_id sender = nodes_find(&e->nodes, view->members.names[view->turn - 1]);
     if (sender == NODE_UNKNOWN) {
         return;
     }
+
     struct node *node = nodes_get(&e->nodes, sender);
     node->timed_out = false;
     // A node's `vers` may be lost, or sent during a partition. Its list then shows its release.
@@ -399,10 +504,23 @@ static bool is_reported(const struct node *node)
     return node->present;
 }
 
-// Marks long-silent members as gone while this node holds the turn and is alone. A dead member is
-// normally detected when it misses its turns (rule E1), but a node that is alone renews its own
-// turn before anyone can miss one. A live member that is ready would have sent a message by now
-// (rule D2).
+// Whether another listed member should have sent a message by now, if it were alive (rule D2).
+static bool is_overdue(const struct engine *e, const struct node *node)
+{
+    // It has left already.
+    if (!node->seen || node->gone) {
+        return false;
+    }
+    // The transport will report its end, and a node that is not ready need not send anything.
+    if (is_reported(node) || node->ready == READY_NO) {
+        return false;
+    }
+    return e->now_ns - node->seen_ns > 2 * beacon_period_ns(e);
+}
+
+// Marks one long-silent member as gone while this node holds the turn and is alone. A dead member
+// is normally detected when it misses its turns (rule E1), but a node that is alone renews its own
+// turn before anyone can miss one.
 static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 {
     if (!CORE_HAS_LEASE || !e->beacons.was_alone || e->own_turn.state != OWN_TURN_HOLDING) {
@@ -412,16 +530,14 @@ static void expire_beside_lone_node(struct engine *e, struct effects *fx)
     if (e->now_ns - e->join.listen_start_ns <= 2 * beacon_period_ns(e)) {
         return;
     }
+
     for (uint32_t i = 0; i < e->ranks.count; i++) {
         node_id id = e->ranks.ids[i];
-        struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
-        if (node == NULL || id == SELF || !node->seen || is_reported(node) || node->gone) {
+        if (id == NODE_ABSENT || id == SELF) {
             continue;
         }
-        if (node->ready == READY_NO || e->now_ns - node->seen_ns <= 2 * beacon_period_ns(e)) {
-            continue;
-        }
-        if (!ask_first(e, node)) {
+        struct node *node = nodes_get(&e->nodes, id);
+        if (is_overdue(e, node) && !ask_first(e, node)) {
             mark_expired(e, id, fx);
             return;
         }
@@ -431,10 +547,16 @@ static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 void failure_detector_silent(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    if (!is_reported(node) && !absence_begins(e, id) && !ask_first(e, node)) {
-        leave_member(e, id, MEMBER_EXPIRED, fx);
-        ranks_update_and_invalidate(e, id, fx);
+    // The transport will report its end.
+    if (is_reported(node)) {
+        return;
     }
+    // It has announced this absence (rule S5), or the questions of rule H6 decide.
+    if (absence_begins(e, id) || ask_first(e, node)) {
+        return;
+    }
+    leave_member(e, id, MEMBER_EXPIRED, fx);
+    ranks_update_and_invalidate(e, id, fx);
 }
 
 void failure_detector_evict_stale(struct engine *e, struct effects *fx)
@@ -455,29 +577,4 @@ void failure_detector_evict_stale(struct engine *e, struct effects *fx)
         failure_detector_silent(e, id, fx);
     }
     node_cache_evict_stale(e, id);
-}
-
-void failure_detector_note_sender(struct engine *e, const struct message *m, struct effects *fx)
-{
-    bool is_hist = m->type == MESSAGE_HIST;
-    node_id id = node_cache_intern(e, is_hist ? m->history.names[0] : m->node);
-    const struct node *node = nodes_get(&e->nodes, id);
-    bool gives_up = node->ready != READY_NO && ring_at(&e->turn.ring, 0) == id;
-    bool is_new = !node->heard || m->type == MESSAGE_INIT;
-
-    note_readiness(e, id, m);
-    if (is_hist) {
-        return;
-    }
-    if (gives_up && m->type == MESSAGE_VERS && m->unready) {
-        // The head is no longer ready, so its turn has ended and another node may take over
-        // (rules J2, H2).
-        handover_start(e, true);
-    }
-    note_alive(e, id, m, fx);
-    schedule_note_message(e, id, is_new);
-    if (m->type == MESSAGE_VERS) {
-        preference_received(e, id, m->preference);
-    }
-    ranks_update_and_invalidate(e, id, fx);
 }
