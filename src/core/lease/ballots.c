@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// Decides which of this node's claims and heartbeats count under voting: those that have a majority
+// of the votes, or half of them and the witness (rules U3, U8). It also decides when the leader
+// needs the witness (rule U5).
 #include "ballots.h"
 
 #include "core/base/lease_query.h"

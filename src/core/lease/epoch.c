@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides the epoch of this node's next claim or term: above every epoch that it knows, and above
+// the wall clock in microseconds (rule L8).
 #include "epoch.h"
 
 #include "core/base/predicates.h"

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides when this node sends a member's heartbeat, and when a member whose promised heartbeat is
+// overdue is asked and expires (rule H5). That is needed where the transport reports no crash.
 #include "liveness.h"
 
 #include "core/base/lease_query.h"

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides whether this voter may vote for a process (rule U2). A vote binds it to that process for
+// a lease, so that two processes cannot have a majority at once.
 #include "promise.h"
 
 #include "core/base/lease_query.h"

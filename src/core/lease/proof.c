@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// Decides when the leader tests the witness, and whether the witness has passed (rule U7). The
+// witness is of use only if a new connection displaces the old one, so the leader takes it from its
+// deputy, and the deputy takes it back.
 #include "proof.h"
 
 #include "core/base/lease_query.h"

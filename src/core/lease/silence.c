@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides when this node asks a silent member whether it is alive, when that member expires, and
+// when this node responds to a question or to a newcomer's roll call (rule H6).
 #include "silence.h"
 
 #include "core/base/predicates.h"

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides for which claims and heartbeats this node votes, and when (rule U2). It also keeps track
+// of which voters are voting, and drives the witness and its test.
 #include "voter.h"
 
 #include "ballots.h"

@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// Decides when this voter opens, uses and closes its connection to the witness, which breaks a tie
+// between an even number of voters (rules U4, U5, U7). The witness is a broker. All voters use the
+// same client identifier there, so only one of them is connected at a time.
 #include "witness.h"
 
 #include "ballots.h"

@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: MIT
+// Decides when a member's planned absence begins and ends (rule S5). A member that disappears
+// within the time that it has announced keeps its position in the member list until that time is
+// over.
 #include "absence.h"
 
 #include "core/base/predicates.h"

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides when a broker's presence record is in doubt, when this node asks its member, and when
+// that member expires for lack of a response (rule H4).
 #include "doubt.h"
 
 #include "core/base/effects.h"

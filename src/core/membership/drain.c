@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides which nodes must confirm that they have stopped their old work before a new member list
+// settles, and when this node sends its own confirmation (rule S4).
 #include "drain.h"
 
 #include "core/base/effects.h"

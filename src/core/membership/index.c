@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides when this node takes its position in the member list as its index, and when it gives that
+// up (rule S2). It also counts the turns in which a turn holder's list has failed to arrive.
 #include "index.h"
 
 #include "core/base/effects.h"

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides which node is forgotten when the node table is full, and when a silent node is old enough
+// to be forgotten anyway (rule H4).
 #include "node_cache.h"
 
 #include "core/base/lease_query.h"

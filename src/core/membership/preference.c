@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides which member is first in the member list, from the settings `prefer`, `preempt` and
+// `never` of all members (rule S3).
 #include "preference.h"
 
 #include "view_timer.h"

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides which nodes belong in the member list, and records their positions in the current one
+// (rule S1). A comparison of the two shows whether that list is accurate.
 #include "ranks.h"
 
 #include "drain.h"

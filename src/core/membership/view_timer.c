@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: MIT
+// Decides when this node sends a member list: as the turn holder, or in response to a list that is
+// outdated (rule S1).
 #include "view_timer.h"
 
 #include "core/base/predicates.h"
