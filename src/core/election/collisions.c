@@ -85,7 +85,7 @@ static bool ranks_higher(const struct beacon *a, const struct beacon *b)
     if (value_is_null(a->value) != value_is_null(b->value)) {
         return value_is_null(b->value);
     }
-    // 2. A lone beacon comes from a newcomer, which must not upset a running group.
+    // 2. A lone beacon usually comes from a newcomer, which must not upset a running group.
     if (a->is_lone != b->is_lone) {
         return b->is_lone;
     }

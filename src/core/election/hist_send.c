@@ -2,8 +2,9 @@
 // Decides when this node sends a `hist`: to a newcomer (rule J1), to the loser of a collision (F2),
 // or to the other side of a partition that has healed or to a node that has returned (F3).
 //
-// Every node on the ring could send the same `hist`, and one is enough. Each therefore waits for a
-// stagger delay that grows with its position, and cancels its own when another one arrives.
+// Every node on the ring could send the same `hist`, and one is enough. Each therefore schedules it
+// after a stagger delay that grows with its position, and cancels it when another one arrives. Only
+// ready nodes send such a scheduled `hist`. Others can send one at once under F2.
 #include "hist_send.h"
 
 #include "core/base/effects.h"
@@ -95,7 +96,7 @@ void hist_send_due(struct engine *e, struct effects *fx)
         return;
     }
     hist_send_cancel(e);
-    // Only ready nodes send a `hist`, and this one may have ceased to be ready during the delay.
+    // Only a ready node sends a scheduled `hist`.
     if (!is_ready(e)) {
         return;
     }

@@ -4,6 +4,13 @@
 // yields to one that comes after the collision window (Y1). This node therefore waits until that
 // window has passed, so that only one of the two holds the turn.
 //
+// With a gap of 1.5 s, the window lasts 3.19 s, and the wait 3.375 s:
+//
+//   10.0 s    The beacon of a arrives.
+//   10.2 s    The beacon of b arrives, and wins the collision here. But a may not have received it.
+//   11.0 s    b is reported as gone. This node could take over a gap after b's beacon, at 11.7 s.
+//   13.375 s  The wait after the beacon of a ends. This node sends, and a yields if it still holds.
+//
 // beacon_send.c adds the waits after this node's own messages.
 #include "minimum_waits.h"
 

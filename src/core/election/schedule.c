@@ -115,7 +115,11 @@ static bool may_enter(const struct engine *e, node_id id)
 
 // The outsiders form a circle, sorted by (hash, name), which is the same on all nodes. This
 // function starts behind the node that entered last, passes `skip` outsiders, and returns the next
-// one. It returns NODE_ABSENT if there are no outsiders.
+// one. It returns NODE_ABSENT if there are no outsiders. For example, the sorted nodes are
+// x a y b z, the ring is [a b], and a entered last:
+//
+//   skip     0   1   2   3
+//   result   y   z   x   y
 static node_id outsider_after_entry(const struct engine *e, uint64_t skip)
 {
     uint32_t count = e->nodes.count;
@@ -293,7 +297,7 @@ node_id schedule_count_miss(struct engine *e)
 
     skip_outsider(e, e->schedule.expected);
     // A Python node is expected again after another wait (rule X1). Unless it is expected, an
-    // actord node always sends before it, so it could never enter.
+    // actord node at position 0 sends before it, and so keeps it from entering.
     if (!silent->is_actord) {
         silent->sent_slot = e->turn.slot;
         silent->missed = 0;

@@ -34,8 +34,9 @@ enum {
 // positions are rarely needed. They lie closer together, at the risk of a collision.
 static const int offsets[] = {0, 1500, 2000, 2250, 2350};
 
-// Replaces `offsets` beside Python nodes (rule X1). Position 0 may then send at offset 0, and the
-// Python nodes themselves send between 875 and 1000.
+// Replaces `offsets` beside Python nodes (rule X1). Position 0 may then send at offset 0. A Python
+// node on the ring sends between 875 and 1000, and a Python outsider nearly always between 1500 and
+// 2000, as measured with asyncactor 0.28.6. Position 1 waits for both.
 static const int mixed_offsets[] = {0, 2000, 2200, 2300, 2350};
 
 enum { LAST_POSITION = sizeof offsets / sizeof *offsets - 1 };
