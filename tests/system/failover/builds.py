@@ -42,7 +42,7 @@ MUTANTS = (
         "short-wait",
         "actord",
         "src/core/lease/lease_waits.c",
-        r"s/e->now_ns + length_ns + (is_deputy/e->now_ns + length_ns \/ 2 + (is_deputy/",
+        r"s/end_ns = e->now_ns + length_ns;/end_ns = e->now_ns + length_ns \/ 2;/",
         r"^(udp|mqtt)/[23]/frozen$",
     ),
     Mutant(
