@@ -151,7 +151,10 @@ bool engine_has_candidate(const struct engine *e)
 {
     struct member_status other;
     for (uint32_t at = 0; engine_next_member(e, &at, &other);) {
-        if (!other.preference.never) {
+        // Only a member's `vers` or a list shows whether it has `never`.
+        const struct node *node = nodes_get(&e->nodes, nodes_find(&e->nodes, other.name));
+        bool is_known = node->is_actord || other.rank > 0;
+        if (is_known && !other.preference.never) {
             return true;
         }
     }

@@ -283,3 +283,18 @@ TEST(s3_node_with_a_preference_introduces_itself_to_a_newcomer, .loops = 2)
     at(s, 6.5);
     ck_assert_int_eq(strstr(transcript(s), "> vers") != NULL, _i == 1);
 }
+
+CASE("S3: who may lead");
+
+// m only listens, and has missed the `vers` of a, which may have `never` like b.
+TEST(s3_member_is_a_candidate_only_once_its_preference_is_known)
+{
+    script_config(s)->enabled = false;
+    link_up(s);
+    hear_wish(s, "b", never);
+    hear_ping(s, 0, "a b");
+    ck_assert(!engine_has_candidate(script_engine(s)));
+
+    hear_wish(s, "a", prefers(0));
+    ck_assert(engine_has_candidate(script_engine(s)));
+}
