@@ -5,10 +5,13 @@
 //
 // With a gap of 1.5 s and a cycle of 10 s, for a timer that was due at 10 s:
 //
-//   runs at 10.05 s   That is within the slack of 0.085 s, so nothing happens.
+//   runs at 10.05 s   That is within the slack, gap/20 + cycle/1000, so nothing happens.
 //   runs at 10.5 s    The node pauses for a tenth of a gap, until 10.65 s.
 //   runs at 12 s      That is more than half a gap late. The node drops what it had planned, and
 //                     pauses for a gap, until 13.5 s.
+//
+// A stall sets two times. Until `quiet_until_ns` the node holds its messages back, which other
+// rules can demand too. Until `backlog_until_ns` it treats what it reads as possibly outdated.
 #include "suspend.h"
 
 #include "beacon_recv.h"
@@ -52,7 +55,7 @@ static void handle_late_timer(struct engine *e, struct effects *fx)
     beacon_recv_cancel_timer(e);
     e->suspend.quiet_until_ns = e->suspend.backlog_until_ns = e->now_ns + e->params.gap_ns;
 
-    // After two periods, the node introduces itself again (rule M1).
+    // After a stall of more than two periods, the node introduces itself again (rule M1).
     if (e->now_ns - e->suspend.armed_ns > 2 * beacon_period_ns(e)) {
         vers_introduce_again(e);
     }

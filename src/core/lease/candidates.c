@@ -10,6 +10,8 @@
 //   b   rank 0   claims after  8.5 s     the deputy is always first, and waits a gap less
 //   d   rank 1   claims after 10.375 s   a higher `prefer` comes before the order of the list
 //   c   rank 2   claims after 10.75 s
+// A node waits for the lease, and for a further gap unless it is the deputy. It claims one gap
+// before that wait ends, plus a quarter of a gap for each rank.
 //
 // Two more things keep a node from leading: it has no work for the role while another candidate
 // has, or it seems not to receive the channel that carries the heartbeats.
@@ -73,7 +75,7 @@ bool may_succeed(const struct engine *e, node_id id)
 // than the node table, and is used whenever it names all members.
 static bool next_node(const struct engine *e, uint32_t *at, node_id *id)
 {
-    bool is_listed = e->ranks.named == e->ranks.seen;
+    bool is_listed = e->ranks.named == e->ranks.seen; // as many listed members as members
     if (*at >= (is_listed ? e->ranks.count : e->nodes.count)) {
         return false;
     }
@@ -124,9 +126,9 @@ node_id best_deputy(const struct engine *e)
     return may_succeed(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
 }
 
-// Whether the node counts for this node's rank. When the last program fails, the idle nodes all
-// stop being passive, but learn that of each other only later. An idle node therefore counts
-// passive members too, so that they do not all claim at once.
+// Whether the node counts for this node's rank. When the last program fails, the agents that gave
+// way to it ("idle" nodes) all stop being passive, but learn that of each other only later. An idle
+// node therefore counts passive members too, so that they do not all claim at once.
 static bool may_claim(const struct engine *e, node_id id)
 {
     if (e->idleness.is_idle && e->idleness.has_met_program) {
@@ -182,11 +184,9 @@ int64_t preferred_joined_ns(const struct engine *e)
 }
 
 // --- Members without work (rule L2) --------------------------------------------------------------
-//
-// A "passive" node has no work for the role, and leads only if no candidate has any. An "idle"
-// node, such as an agent without a service, is passive only while it knows a program that has asked
-// for the role.
+// candidates.h has a table of the kinds of node.
 
+// Whether the node is a candidate with WORK_SOME or WORK_REQUESTED.
 static bool is_working_candidate(const struct engine *e, node_id id)
 {
     return nodes_get(&e->nodes, id)->work >= WORK_SOME && is_lease_candidate(e, id);
@@ -270,15 +270,18 @@ void candidates_note_work(struct engine *e, node_id id, const struct message *m)
         node->work = WORK_REQUESTED;
         e->idleness.has_met_program = true;
     } else {
-        node->work = is_passive(e, SELF) ? WORK_SOME : WORK_UNKNOWN; // see must_give_way()
+        // The sender is not passive. Only a passive node records that, as WORK_SOME, so it gives
+        // way only to a node whose message it has received while it was passive itself.
+        node->work = is_passive(e, SELF) ? WORK_SOME : WORK_UNKNOWN;
     }
 
-    // The sender needs to know of this node only if it is a candidate, and one of the two is
-    // passive.
+    // The rest informs the sender. That matters only if this node is a candidate, and exactly one
+    // of the two is passive.
     if (is_passive(e, id) == is_passive(e, SELF) || !is_lease_candidate(e, SELF)) {
         return;
     }
     // Send a `vers` to a newcomer of the other kind, because member lists do not show who has work.
+    // `introduce` is set from a newcomer's `init` until this node's next `vers`.
     if (m->type == MESSAGE_VERS && e->vers.introduce) {
         vers_introduce_soon(e);
     }
@@ -301,10 +304,10 @@ node_id candidate_with_other_voters(const struct engine *e)
 }
 
 // --- A blocked channel (rule L2) -----------------------------------------------------------------
-//
-// Member lists and lease messages share a channel, and beacons use another. Each turn holder must
-// publish a list in its turn (rule S2). A beacon without a list therefore suggests that the first
-// channel is blocked, and that this node would miss another leader's heartbeats too.
+// A group uses two channels, such as two MQTT topics, and an ACL or a bridge may block only one.
+// Member lists and lease messages share the first, and beacons use the second. Each turn holder
+// must publish a list in its turn (rule S2). A beacon without a list therefore suggests that the
+// first channel is blocked, and that this node would miss another leader's heartbeats too.
 
 // A member's missed lists count towards the group's total until it has been silent for at least
 // this many periods. That is long enough for the total to exceed MISSED_LISTS_MAX when a network
@@ -322,9 +325,11 @@ static bool is_active(const struct engine *e, const struct node *node, int64_t p
 
 // Whether one member's lists were missed in `turns` turns in a row, or those of all members
 // together in more than MISSED_LISTS_MAX.
+// For example, a's lists are missed twice, which is enough for `turns` = 2. In a large group no
+// member has two turns soon enough, but one miss each of a, b, c and d exceeds the total of 3.
 //
-// A member that gets no further turn cannot reset its count, so the count expires when the member
-// has been silent for some periods.
+// A member that gets no further turn cannot reset its count. Its count therefore stops counting
+// when it has been silent for a round of the ring, and for the total after `total_periods`.
 static bool has_missed_lists(const struct engine *e, int turns)
 {
     int64_t round_periods = params_ring_size(&e->params) + 1;

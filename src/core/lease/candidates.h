@@ -1,5 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Decides which members may become the steady leader, and in which order (rule L2).
+//
+// The application says what use it has for the role, and the node announces its `work`:
+//
+//   use         example                              own `work`
+//   REQUESTED   a program that has asked for it      REQUESTED
+//   ORDINARY    an agent with a service              UNKNOWN, which is not announced
+//   IDLE        an agent without anything to run     NONE beside a REQUESTED, otherwise UNKNOWN
+//   NONE        a program that has no use for it     NONE
+//
+// A node with NONE is "passive", and leads only if it knows no candidate that has work.
 #ifndef CORE_LEASE_CANDIDATES_H
 #define CORE_LEASE_CANDIDATES_H
 

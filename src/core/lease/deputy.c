@@ -3,9 +3,9 @@
 // heartbeat names to take over first. A dead one would delay every hand-over, and make the leader
 // lose its role at the first late heartbeat, which the deputy must confirm (renewal.c).
 //
-// A leader on whose role some work depends therefore asks its deputy for a confirmation once a
-// lease. With a gap of 1.5 s, a deputy that has not responded 3.2 s after the first request is
-// "silent". The leader then names another, until a message from the silent one arrives.
+// A leader on whose role some work depends therefore asks its deputy for a confirmation once per
+// lease. A deputy that has not responded 2.125 gaps after the first request is "silent". The leader
+// then names another, until a message from the silent one arrives.
 #include "deputy.h"
 
 #include "core/base/effects.h"
@@ -22,7 +22,7 @@ bool deputy_check_is_due(const struct engine *e, node_id id)
     if (!e->lease.retains || id == NODE_ABSENT) {
         return false;
     }
-    // The longest lease is chosen to save traffic, so it gets no checks.
+    // A user who chooses the longest lease wants little traffic, so that lease gets no checks.
     int64_t length_ns = lease_length_ns(e);
     if (length_ns >= params_lease_ns(&e->params, 0)) {
         return false;
@@ -50,7 +50,8 @@ void deputy_confirmed(struct engine *e, node_id sender, int64_t delay_ns)
     if (sender == e->deputy.who) {
         e->deputy.asked_ns = NEVER;
         e->deputy.confirmed_ns = e->now_ns;
-        // A deputy that only pauses after a late timer (rule J4) still leads before any claimant.
+        // A short delay, such as the pause after a late timer (rule J4), still lets the deputy lead
+        // before any other claimant could. It may then be named as successor.
         e->deputy.is_ready = delay_ns <= e->params.gap_ns / 2;
     }
 }

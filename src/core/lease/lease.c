@@ -100,7 +100,8 @@ static void report_end(struct engine *e, enum untag_reason reason, struct name r
     }
 }
 
-// Reports a release that release_if_due() has sent but not reported yet, if there is one (rule U9).
+// Under voting, the application learns of the release only later, so that it stays in the group and
+// votes for the successor (rule U9). This function ends that delay, if there is one.
 static void report_delayed_release(struct engine *e, struct effects *fx)
 {
     if (e->lease.linger_ns != NEVER) {
@@ -181,6 +182,8 @@ static void begin(struct engine *e)
 //   step down   Gracefully, and with a successor. A retained lease is renewed while the work stops.
 //   yield       Another node may lead, so nothing is renewed. A retained lease runs on meanwhile.
 //   abandon     The lease is released at once, whatever the work does.
+//
+// The reason UNTAG_HANDOVER means that another node gets the role, willingly or not.
 
 // Returns to IDLE, and ends the other nodes' wait for this one. `successor` may be NODE_ABSENT.
 static void release(struct engine *e, node_id successor, struct effects *fx)
@@ -308,7 +311,8 @@ static void release_if_due(struct engine *e, struct effects *fx)
     bool has_successor = has_confirmed && e->deputy.is_ready;
     if (has_successor && is_voting(e)) {
         // The application may leave the group at the report, but the successor needs this node's
-        // vote. The report therefore waits for its first heartbeat, or for two gaps (rule U9).
+        // vote. The report therefore waits for the successor's first heartbeat, or for two gaps
+        // (rule U9).
         e->lease.linger_ns = e->now_ns + 2 * e->params.gap_ns;
     } else {
         report_end(e, UNTAG_HANDOVER, NAME_NONE, fx);
@@ -317,16 +321,23 @@ static void release_if_due(struct engine *e, struct effects *fx)
 }
 
 // --- Disconnections (rule L9) --------------------------------------------------------------------
+//
+// How long the role lasts after a disconnection:
+//
+//   broker, with `hold`                              until `until`
+//   broker or Serf, and `takeover` is not `at-once`  until `until`, but at most for two gaps
+//   otherwise, and always on UDP (`reports_sends`)   not at all
 
 // Whether the role may go on until `until`, because a disconnection is no worse than a silent cut.
 // That needs the setting `hold`, and acknowledgements from a server that all members share. A Serf
-// agent is no such server: after its restart, it acknowledges heartbeats that reach no member.
+// agent (`misses_crashes`) is no such server: after its restart, it acknowledges heartbeats that
+// reach no member.
 static bool outlasts_outage(const struct engine *e)
 {
     return trusts_only_lease(e) && !e->config.reports_sends && !e->config.misses_crashes;
 }
 
-// Whether the lease survives a disconnection for any time at all.
+// Whether the role may go on for any time at all.
 static bool survives_disconnection(const struct engine *e)
 {
     // A claim does not, and neither does a lease that is about to be released.
@@ -355,7 +366,7 @@ void lease_link_down(struct engine *e, enum untag_reason reason, struct effects 
         return;
     }
 
-    // A node without `hold` that starts now waits only for three gaps (rule L1).
+    // A node without `hold` that starts now waits only as for a lease of two gaps (rule L1).
     renewal_cut_lease(e, outlasts_outage(e) ? NEVER : e->now_ns + 2 * e->params.gap_ns);
     renewal_link_down(e);
     e->lease.successor = NODE_ABSENT;
@@ -437,7 +448,8 @@ static void receive_as_claimant(struct engine *e, const struct message *m, struc
     if (m->type == MESSAGE_CLAIM) {
         e->lease.is_successor = false;
     }
-    // Any heartbeat shows a living leader. Of two claimants, the one with the higher epoch goes on.
+    // Any heartbeat shows a living leader. Otherwise only the highest epoch goes on, whatever the
+    // message is. In a tie, which the random part of an epoch makes rare, both claimants give up.
     if (m->type == MESSAGE_BEAT || m->epoch >= e->lease.epoch) {
         lease_abandon(e, UNTAG_HANDOVER, fx);
     }
@@ -446,7 +458,8 @@ static void receive_as_claimant(struct engine *e, const struct message *m, struc
 // Handles a claim while this node has the lease.
 static void handle_claim(struct engine *e, const struct message *claim, struct effects *fx)
 {
-    // A heartbeat makes an ordinary claimant give up, and also one that claimed before this term.
+    // A heartbeat makes an ordinary claimant give up. That is also enough for a forced claim that
+    // is older than this node's term, and so was meant for an earlier leader.
     if (!claim->lease.forced || claim->epoch < e->lease.first_epoch) {
         lease_schedule_heartbeat(e);
         return;
@@ -540,8 +553,8 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
 }
 
 // A higher epoch may be that of a living leader, which then responds to a heartbeat. This node
-// waits for that response before it takes a higher epoch, so that rule L4 decides between the two.
-// Each new epoch restarts the work.
+// waits a round trip for that response, so that rule L4 decides between the two. Taking a higher
+// epoch at once might be needless, and each new epoch restarts the work.
 void lease_epoch_reported(struct engine *e, int64_t epoch)
 {
     if (!holds_lease(e) || epoch <= highest_epoch(e)) {
@@ -579,7 +592,8 @@ static void run_out(struct engine *e, int64_t until_ns, struct effects *fx)
     if (e->lease.state == LEASE_LEADING) {
         lease_waits_lapse(e);
     }
-    // A node that receives nothing would bind votes that it cannot read (rule U6).
+    // A node that has received nothing lately stops claiming. Voters would otherwise promise it
+    // their votes, and refuse other claimants, although it cannot read those votes (rule U6).
     if (is_voting(e) && e->now_ns - last_input_ns(e) > e->params.gap_ns / 2) {
         e->lease.unheard_ns = e->now_ns;
     }
@@ -640,6 +654,7 @@ static void check_conditions(struct engine *e, struct effects *fx)
 static void renew(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
+    // A leader that has never known another member has the least support (support.c).
     if (!lease->has_met) {
         lease->alone_ns = e->now_ns;
     }

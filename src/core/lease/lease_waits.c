@@ -3,16 +3,16 @@
 // L1, L5, L6). Each claim or heartbeat starts or extends a "wait" for its sender, and that sender's
 // `release` ends it. These waits are what keeps two nodes from leading at once.
 //
-// The gap is 1.5 s and the lease 10 s. The leader a names b as its deputy:
+// The gap is 1.5 s and the lease 10 s. The leader a names b as its deputy, the first to take over:
 //
-//    0.0 s   a sends a heartbeat, which lets it lead until 9.8 s.
-//    0.2 s   b reads it, and waits until 10.2 s. c reads it too, and waits until 11.7 s.
+//    0.0 s   a sends a heartbeat, which lets it lead until 9.8 s: the lease less 2 % for clock
+//    error. 0.2 s   b reads it, and waits until 10.2 s. c reads it too, and waits until 11.7 s.
 //
 // The extra gap lets a heartbeat that a sends just before 9.8 s reach c in time. The deputy does
 // without it, so that it takes over sooner, and must confirm such a heartbeat instead (renewal.c).
-//
-// A node also waits for the successor that a leader has named, and after each connection for a
-// leader that it may have missed.
+// A node also waits for the successor that a leader has named. And after each connection it waits
+// for a leader that it may have missed; see connection_wait_end_ns(). After an outage, the previous
+// leader is the `resumer`, and may claim before the others (rule L9).
 #include "lease_waits.h"
 
 #include "core/base/lease_query.h"
@@ -67,7 +67,8 @@ static struct lease_wait *find_or_add(struct engine *e, node_id who, uint64_t no
     return first;
 }
 
-// Returns the time in a message's `for`, but at most the longest lease plus `extra_ns`. One forged
+// Returns the length of the lease that a message states in its field `for`, but at most the longest
+// lease, which params_lease_ns() returns for 0, plus `extra_ns`. One forged
 // message could otherwise leave the group without a leader for days. The callers allow for a
 // millisecond, because `for` is rounded up.
 static int64_t span_ns(const struct engine *e, const struct message *m, int64_t extra_ns)
@@ -115,10 +116,11 @@ static void lengthen(struct engine *e, struct lease_wait *wait, const struct mes
     node->has_rejoined = false;
     e->lease_waits.length_ns = length_ns;
 
-    // A report that the sender is gone is void if the sender has sent this message after it, or has
-    // returned (rules L6, H1). The second test is for a node that was stalled, and reads the
-    // report, the return and this message within one gap.
-    if (e->now_ns - e->params.gap_ns > wait->gone_ns || !node->gone) {
+    // A report that the sender is gone was wrong if this message was sent after it (rule L6). If
+    // this node was stalled, it reads both within one gap, and only the sender's new `init` between
+    // them shows that: the failure detector has then cleared `gone` (rule H1).
+    bool was_sent_after_report = e->now_ns - e->params.gap_ns > wait->gone_ns;
+    if (was_sent_after_report || !node->gone) {
         wait->gone_ns = NEVER;
     }
 }
@@ -159,7 +161,7 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
     waits->leader_nonce = heartbeat->nonce;
     waits->leader_epoch = heartbeat->epoch;
     waits->deputy = deputy != NODE_UNKNOWN ? deputy : NODE_ABSENT;
-    // The leader is known now, so the wait after a connection shrinks to three gaps (rule L1).
+    // The leader is known now, so the wait after a connection shrinks to its minimum (rule L1).
     waits->resumer = NODE_ABSENT;
     waits->missed_length_ns = 0;
     return is_new;
@@ -230,7 +232,7 @@ void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
 // --- Disconnects and reconnects ------------------------------------------------------------------
 
 // Another node may have obtained a lease while messages were being lost, so this node assumes a
-// length for that lease, and waits for it (rule L1).
+// length for that lease (rule L1). `length_ns` is that of the last lease that it has seen, or 0.
 void lease_waits_resume(struct engine *e)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -242,11 +244,12 @@ void lease_waits_resume(struct engine *e)
 
     waits->resumed_ns = e->now_ns;
     if (trusts_only_lease(e)) {
-        // With `hold`, the unknown leader is assumed to have at least this node's lease, and may
-        // have a longer keepalive.
+        // With the setting `hold`, it assumes at least its own lease, and does not rely on the
+        // other node's keepalive.
         waits->missed_length_ns = later(waits->length_ns, lease_length_ns(e));
     } else if (e->config.keepalive_ns > 0) {
-        // A leader that is cut off stops after a keepalive at the latest (rule J3).
+        // A leader that this node does not hear is cut off from the server. It gets no
+        // acknowledgements, and so stops after a keepalive, however long its lease is (rule J3).
         waits->missed_length_ns = earlier(waits->length_ns, e->config.keepalive_ns);
     } else {
         waits->missed_length_ns = waits->length_ns;
@@ -288,6 +291,17 @@ void lease_waits_link_down(struct engine *e, bool was_leader)
 
 // --- Queries -----------------------------------------------------------------------------------
 
+// Returns when the wait after the last connection ends. It lasts for the assumed lease, but at
+// least for the shortest one of two gaps, and for the usual extra gap. With a gap of 1.5 s, a
+// keepalive of 5 s and a lease of 10 s, that is 4.5 s after a start and 6.5 s after a reconnection,
+// or 11.5 s with the setting `hold`.
+int64_t connection_wait_end_ns(const struct engine *e)
+{
+    const struct lease_waits *waits = &e->lease_waits;
+    int64_t gap_ns = e->params.gap_ns;
+    return waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + gap_ns;
+}
+
 // Whether a claimant may ignore this wait.
 static bool may_skip(const struct engine *e, const struct lease_wait *wait, bool is_forced)
 {
@@ -304,10 +318,7 @@ static int64_t end_without_ns(const struct engine *e, bool is_forced,
                               const struct lease_wait *except)
 {
     const struct lease_waits *waits = &e->lease_waits;
-    int64_t gap_ns = e->params.gap_ns;
-
-    // The wait after a connection assumes at least the shortest lease, which is two gaps.
-    int64_t end_ns = waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + gap_ns;
+    int64_t end_ns = connection_wait_end_ns(e);
     // A voter that has just started cannot even vote for itself (rule U2).
     if (is_voting(e)) {
         end_ns = later(end_ns, e->promise.first_ns);
@@ -374,8 +385,9 @@ int64_t lease_waits_timeout_ns(const struct engine *e)
     return at_ns;
 }
 
-// Whether a message has arrived, or a packet that was sent has been acknowledged, more than half a
-// gap after `since_ns`. Always true for a transport without acknowledgements.
+// Whether this node's connection still worked half a gap after `since_ns`: it has received any
+// message since then (`heard_ns`), or the server has acknowledged a later packet (`acked_ns`).
+// Always true for a transport without acknowledgements.
 static bool link_has_worked(const struct engine *e, int64_t since_ns)
 {
     int64_t worked_ns = later(e->own_turn.acked_ns, e->index.heard_ns);

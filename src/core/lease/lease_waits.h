@@ -36,11 +36,14 @@ void lease_waits_lapse(struct engine *e);
 // matches any process of that node.
 void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation);
 
+void lease_waits_link_down(struct engine *e, bool was_leader);
+
 // Starts a precautionary wait after a reconnect or a receive queue overflow, because another node
 // may have taken the lease unnoticed.
 void lease_waits_resume(struct engine *e);
 
-void lease_waits_link_down(struct engine *e, bool was_leader);
+// Returns when that precautionary wait ends.
+int64_t connection_wait_end_ns(const struct engine *e);
 
 // When all leases of other processes will have expired. If `is_forced` is set, processes that are
 // reported as gone are ignored.

@@ -11,8 +11,8 @@
 //    4.5 s   The next heartbeat is due, but a is stalled.
 //    9.0 s   a sends it. It may take a gap to reach b, whose wait ends before then, so it is
 //            "late". It asks b for a confirmation.
-//    9.1 s   b's confirmation shows that b still waits. The heartbeat counts, and `until` is 18.8
-//    s.
+//    9.1 s   b's confirmation shows that b still waits. The heartbeat counts, and moves `until`
+//            to 18.8 s.
 //
 // Under voting, the votes decide which renewals count (ballots.c).
 #include "renewal.h"
@@ -70,7 +70,7 @@ int64_t renewal_interval_ns(const struct engine *e)
 
     int64_t usual_ns = params_heartbeat_ns(&e->params, length_ns);
     // An application retains the lease because work depends on it (rule L7), and a short stall must
-    // not stop that work.
+    // not stop that work. So 1.7 gaps of the lease are still left when a heartbeat is due.
     if (e->lease.retains) {
         return earlier(usual_ns, length_ns - lease_reserve_ns(e->params.gap_ns));
     }
@@ -211,8 +211,8 @@ static bool asks_deputy(const struct engine *e, node_id deputy)
     return support_is_wanted(e) || deputy_check_is_due(e, deputy);
 }
 
-// Opens the count of a heartbeat's votes, and adds the keys that the voters need (rules U3 to U8).
-static void add_voting_keys(struct engine *e, struct message *heartbeat)
+// Opens the count of a heartbeat's votes, and adds the fields about the witness (witness.c).
+static void add_voting_fields(struct engine *e, struct message *heartbeat)
 {
     ballots_open(e, heartbeat);
     bool is_testing = e->proof.phase == PROOF_TAKING || e->proof.phase == PROOF_HOLDING;
@@ -232,13 +232,14 @@ static void send_heartbeat(struct engine *e, struct effects *fx)
     struct message *m = send_message(e, MESSAGE_BEAT, fx);
     m->lease.for_ms = renewal_length_ms(e);
     m->lease.deputy = deputy != NODE_ABSENT ? nodes_name(&e->nodes, deputy) : NAME_NONE;
-    m->lease.confirm = is_urgent || asks_deputy(e, deputy); // the protocol's key `late`
+    // The protocol calls this field `late`, whatever the reason for the confirmation is.
+    m->lease.confirm = is_urgent || asks_deputy(e, deputy);
     m->lease.passive = is_passive(e, SELF);
     m->lease.work = has_requested_role(e, SELF);
     support_describe(e, m);
     note_renewal(e, deputy, late);
     if (is_voting(e)) {
-        add_voting_keys(e, m);
+        add_voting_fields(e, m);
     }
     deputy_named(e, deputy, m->lease.confirm);
 
@@ -259,8 +260,9 @@ static bool has_left_host(const struct engine *e, const struct renewal *renewal)
     if (e->config.keepalive_ns > 0) {
         return e->own_turn.acked_ns >= renewal->sent_ns;
     }
-    // Without a server, the transport may report each packet that the kernel has accepted. A late
-    // heartbeat needs no such report, because it needs the deputy's confirmation.
+    // Without a server, the transport may report each packet that the kernel has accepted, and that
+    // covers no other packet. A late heartbeat needs no such report, because it needs the deputy's
+    // confirmation.
     if (e->config.reports_sends && !renewal->is_late) {
         return e->own_turn.acked_ns == renewal->sent_ns;
     }
@@ -290,7 +292,8 @@ static void apply_renewal(struct engine *e, struct renewal renewal)
     lease->counted.epoch = renewal.epoch;
     lease->oldest = renewal.seq == lease->newest.seq ? no_renewal : lease->newest;
 
-    // A late heartbeat that counts needs no further repeats, unless a hand-over does.
+    // A late heartbeat that counts is not repeated, unless a requested hand-over awaits its
+    // confirmation.
     if (renewal.is_late && lease->confirm_by_ns == NEVER) {
         lease->send_ns = renewal.sent_ns + renewal_interval_ns(e);
     }
@@ -349,9 +352,10 @@ static void cancel_repeat(struct engine *e, node_id sender, const struct message
     if (sender != newest->deputy || confirmation->lease.heard != newest->seq) {
         return;
     }
-    // The heartbeat after a term's first confirmation shows the backing to a rival (rule L4). So
-    // the repeat stays unless this leader had backing before it sent the newest heartbeat.
-    if (!support_is_backed(e) || lease->confirmed_ns >= newest->sent_ns) {
+    // After a term's first confirmation, the repeat is the first heartbeat that shows a rival that
+    // a member follows this leader (rule L4), so it stays.
+    bool had_backing = support_is_backed(e) && lease->confirmed_ns < newest->sent_ns;
+    if (!had_backing) {
         return;
     }
     // A heartbeat that is due sooner has another purpose, such as the response to an `init`.
@@ -390,9 +394,9 @@ void renewal_cut_lease(struct engine *e, int64_t limit_ns)
     e->lease.counted.end_ns = earlier(lease_until_ns(e), limit_ns);
 }
 
-// A new connection counts as an acknowledgement of all that was sent until then. Renewals that have
-// not counted may have been lost, so they are forgotten, and the next one is not sent at this very
-// time.
+// Renewals that have not counted may have been lost with the connection. They are forgotten,
+// because the next connection sets `acked_ns` to its own time, which would make them count. That
+// may be this very nanosecond, so the next renewal is sent after it.
 void renewal_link_down(struct engine *e)
 {
     e->lease.oldest = e->lease.newest = no_renewal;
@@ -485,8 +489,9 @@ void renewal_init_received(struct engine *e)
 {
     lease_schedule_heartbeat(e);
 
-    // A claim must precede the application's greeting, from which a newcomer would conclude that
-    // this node is alive and has no lease (rule L2). Under voting, that conclusion does no harm.
+    // An agent greets a newcomer with a message of its own, a `tell`. If that came first, and this
+    // node were cut off right after it, the newcomer would take it for alive and without a lease
+    // (rule L2). Under voting, that mistake does no harm.
     if (e->lease.state != LEASE_CLAIMING || is_voting(e)) {
         return;
     }

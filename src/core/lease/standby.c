@@ -8,7 +8,9 @@
 // reads a claim waits for that claimant.
 //
 // Messages only schedule what this file sends. It sends from a timer, and timers run only when
-// nothing is left to read (rule J4), so it never acts on a message that a queued one has outdated.
+// nothing is left to read (rule J4), so it does not act on a message that a queued one has
+// outdated. Just after a stall, more may still be on its way, so claims also wait for the pause to
+// end.
 #include "standby.h"
 
 #include "base/util/lease_times.h"
@@ -57,8 +59,9 @@ static bool is_eligible(const struct engine *e)
     return !partition_is_likely(e) && !lease_awaits_input(e);
 }
 
-// Returns when every candidate with a higher `prefer` has waited long enough to claim. In a group
-// that is starting, the preferred node thereby leads although it started a little later.
+// Returns when every candidate with a higher `prefer` may claim, which is two gaps after its
+// `init`. In a group that has had no leader yet, the preferred node thereby leads although it
+// started a little later.
 static int64_t preferred_ready_ns(const struct engine *e)
 {
     int64_t gap_ns = e->params.gap_ns;
@@ -81,7 +84,7 @@ static int64_t earliest_claim_ns(const struct engine *e)
 
     // After an outage, the previous leader gets two gaps to reconnect and claim first (rule L9).
     if (waits->resumer != NODE_ABSENT && waits->resumer != SELF) {
-        int64_t resumer_claim_ns = waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns);
+        int64_t resumer_claim_ns = connection_wait_end_ns(e) - gap_ns;
         at_ns = later(at_ns, resumer_claim_ns + 2 * gap_ns);
     }
     return at_ns;
@@ -96,8 +99,9 @@ void standby_note_blocked(struct engine *e)
     }
 }
 
-// Whether this node may claim as the old leader's successor, and so without letting its claim age
-// (rule L5). Its other waits must end within a gap, or an ordinary claim would be as fast.
+// Whether this node may claim as the old leader's successor, and so lead without waiting a gap for
+// objections (rule L5). That right ends at `inherit_by_ns`; see handle_succession(). The node's
+// other waits must end within a gap, or an ordinary claim would be as fast.
 static bool may_inherit(const struct engine *e)
 {
     int64_t by_ns = e->standby.inherit_by_ns;
@@ -209,7 +213,8 @@ static void handle_heartbeat(struct engine *e, node_id leader, const struct mess
     standby->response_epoch = heartbeat->epoch;
 
     if (name_equal(heartbeat->lease.deputy, e->config.name)) {
-        // The deputy sets a timer for now, which handle_succession() relies on.
+        // The deputy sets a timer for now. That keeps `timer_ns`, the last time at which its queue
+        // was empty, recent enough for a hand-over.
         standby->wake_ns = e->now_ns;
         // A leader that has lost to another gets no confirmation, which would count as support
         // (rule L4).
@@ -245,9 +250,11 @@ static void handle_succession(struct engine *e, const struct message *release)
         return;
     }
 
-    // The other nodes wait for this one for about a lease, and its claim must reach them in that
-    // time. The `release` may have waited in the queue, but only since the last timer, when the
-    // queue was empty. It was sent at most a gap before that.
+    // This node's claim must reach the others while they still wait for it. With a gap of 1.5 s and
+    // a lease of 3 s, let its queue have been empty at 10 s. The `release` arrived after that, so
+    // it was sent at 8.5 s or later. The others wait a lease and a gap, so until 13 s or later. A
+    // claim takes up to a gap, and must therefore be sent by 11.5 s, less the margin for clock
+    // error.
     int64_t length_ns = earlier(release->lease.for_ms * NS_PER_MS, params_lease_ns(&e->params, 0));
     standby->inherit_by_ns = standby->timer_ns + lease_less_margin_ns(length_ns) - e->params.gap_ns;
 }
@@ -320,7 +327,7 @@ void standby_due(struct engine *e, struct effects *fx)
     struct standby *standby = &e->standby;
     bool is_idle = e->lease.state == LEASE_IDLE;
     standby->wake_ns = NEVER;
-    // After a stall, even a timer does not show that the queue is empty (rule J4).
+    // During the pause after a stall, the transport may not have delivered its backlog yet (J4).
     if (e->now_ns >= e->suspend.backlog_until_ns) {
         standby->timer_ns = e->now_ns;
     }
@@ -364,7 +371,7 @@ int64_t standby_due_ns(const struct engine *e)
     if (e->lease.state == LEASE_IDLE && is_eligible(e)) {
         at_ns = earlier(at_ns, claim_ns(e, candidate_rank(e)));
     }
-    // Nothing is due then, but the driver logs the unanswered wait after that step.
+    // This timer only lets the driver log that no leader has responded.
     if (standby_unanswered_ns(e) > e->now_ns) {
         at_ns = earlier(at_ns, standby_unanswered_ns(e));
     }

@@ -22,7 +22,7 @@ void standby_init_received(struct engine *e);
 void standby_due(struct engine *e, struct effects *fx);
 
 // While `hold` makes this node wait for a leader from which it has received nothing, returns the
-// time by which that leader should have responded; otherwise NEVER (rule L1).
+// time by which that leader should have responded to its `init`; otherwise NEVER (rule L1).
 int64_t standby_unanswered_ns(const struct engine *e);
 
 int64_t standby_due_ns(const struct engine *e);

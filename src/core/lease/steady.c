@@ -78,7 +78,8 @@ void steady_params_changed(struct engine *e)
 // Whether a lease message may be from the sender's current process, rather than an earlier one.
 static bool is_of_current_process(const struct node *node, const struct message *m)
 {
-    // The `vers` of the process that responds to a question may have been lost (rule H6).
+    // A silent member is asked whether it is alive (rule H6). A new process of its name may
+    // respond, whose `vers` has been lost.
     if (silence_is_asked(node)) {
         return true;
     }
@@ -127,13 +128,14 @@ static void follow(struct engine *e, node_id sender, const struct message *heart
     struct event *event = emit_event(fx, EVENT_STEADY_PING);
     event->who = nodes_name(&e->nodes, sender);
     event->epoch = heartbeat->epoch;
-    // An idle leader gives way to a program, but may have missed this one's request (rule L2).
+    // A leader that has not asked for the role may be an agent that would give way to this program,
+    // but has missed its request (rule L2).
     if (!heartbeat->lease.work) {
         candidates_announce_request(e);
     }
 }
 
-// Applications forget a leader that leaves, although only its messages may have been lost.
+// An application forgets the leader at its `leave`, although only its messages may have been lost.
 void steady_note_effects(struct engine *e, const struct effects *fx)
 {
     if (e->lease_waits.leader == NODE_ABSENT) {
@@ -218,8 +220,8 @@ static void handle_init(struct engine *e, const struct message *m)
 
     lease_waits_init_received(e, sender);
     liveness_received(e, sender, m);
-    // A restart or reconnection explains the member lists that the sender has failed to publish
-    // (rule L2).
+    // A restart or reconnection explains the member lists that the sender has failed to publish,
+    // so they are no sign of a blocked channel (candidates.c).
     index_forget_misses(e, sender);
     voter_forget(e, m->node);
 }
@@ -278,7 +280,8 @@ static void note_gone(struct engine *e, const struct peer *peer, struct effects 
     }
     lease_waits_gone(e, id, peer->incarnation);
 
-    // An ordinary claim that is in progress starts again as a forced one, if that leads sooner.
+    // A claim that is in progress starts again if skipping that wait lets it lead sooner.
+    // lease_claim() then marks it as "forced".
     if (e->lease.state != LEASE_CLAIMING || e->lease.is_forced) {
         return;
     }
@@ -384,13 +387,13 @@ static void time_out_leader(struct engine *e, struct effects *fx)
     emit_note(fx, NOTE_LEASE_EXPIRED, nodes_name(&e->nodes, silent));
     failure_detector_lease_ended(e, silent, fx);
     // Its failure explains the member lists that it has not published, so they are no sign of a
-    // blocked channel (rule L2).
+    // blocked channel (candidates.c).
     index_forget_misses(e, silent);
 }
 
 // Returns when this node must show that it is alive, or ask another member to (rules H5, H6). Any
-// lease message does that. A claimant sends often enough anyway, and a lapsing node must send
-// nothing.
+// lease message does that, so a leader uses its next heartbeat, and a claimant sends often enough
+// anyway. A node that lets its lease run out must send nothing, since a `release` would end it.
 static int64_t member_heartbeat_ns(const struct engine *e)
 {
     int64_t at_ns = earlier(liveness_send_ns(e), silence_send_ns(e));
@@ -407,8 +410,8 @@ static bool must_introduce(const struct engine *e)
     if (!e->join.has_joined) {
         return false;
     }
-    // The rule covers neither a heartbeat that was promised (rule H5), nor one that asks another
-    // node.
+    // A node that sends heartbeats regularly introduces itself at each `init` instead (rules H5,
+    // M1). A message that asks whether another member is alive needs no `vers` either.
     if (has_promised_heartbeat(e) || e->silence.target != NODE_ABSENT) {
         return false;
     }

@@ -20,11 +20,14 @@
 #include "core/base/predicates.h"
 #include "deputy.h"
 
+// From least to most.
 enum support {
-    SUPPORT_ALONE,  // the leader has only just met its first other member
+    // Until recently, the leader had never known another member. It has probably started beside a
+    // running group, so even a fresh confirmation does not raise its support.
+    SUPPORT_ALONE,
     SUPPORT_NONE,   // no member has confirmed its heartbeats
     SUPPORT_BACKED, // a member has confirmed one in this term
-    SUPPORT_RECENT, // a member has confirmed one within the last lease
+    SUPPORT_RECENT, // a member has confirmed one recently
 };
 
 // Whether the time lies within the last lease and gap. That is long enough for a rival to read a
@@ -42,7 +45,7 @@ static bool may_confirm(const struct engine *e, node_id id)
         return false;
     }
     const struct node *node = nodes_get(&e->nodes, id);
-    // A rival's member list omits this leader's members for a moment, but ends no membership.
+    // A rival's member list omits this leader's members, which clears their `seen` for a moment.
     bool is_member = node->seen || (node->member && node->is_actord);
     if (!is_member) {
         return false;
@@ -57,9 +60,10 @@ static bool may_confirm(const struct engine *e, node_id id)
     if (deputy_is_silent(e, id)) {
         return false;
     }
-    // A firmware node looks like any other member, but never confirms. A member that has sent no
-    // lease message is therefore asked only once in a term, unless it joins again.
-    return node->can_respond || node->unconfirmed_ns < later(e->lease.claimed_ns, node->joined_ns);
+    // A node on a microcontroller looks like any other member, but never confirms. A member that
+    // has sent no lease message is therefore asked only once in a term, unless it joins again.
+    bool was_asked_in_vain = node->unconfirmed_ns >= later(e->lease.claimed_ns, node->joined_ns);
+    return node->can_respond || !was_asked_in_vain;
 }
 
 static bool knows_confirmer_besides(const struct engine *e, node_id except)
@@ -111,8 +115,9 @@ static enum support own_support(const struct engine *e)
 
 // --- Heartbeats ----------------------------------------------------------------------------------
 
-// Whether the heartbeat shows backing without the key `backed`, which an idle group thus need not
-// send. A leader without backing asks each deputy that it names, so one that does not ask has it.
+// Whether the heartbeat shows backing without the field `backed`, which saves its bytes in ordinary
+// heartbeats. A leader without backing asks each deputy that it names, so one that does not ask has
+// it.
 static bool implies_backing(const struct message *heartbeat)
 {
     return !name_is_none(heartbeat->lease.deputy) && !heartbeat->lease.confirm;
@@ -123,7 +128,8 @@ void support_describe(const struct engine *e, struct message *heartbeat)
     enum support own = own_support(e);
     heartbeat->lease.alone = own == SUPPORT_ALONE;
     heartbeat->lease.backed = own == SUPPORT_RECENT;
-    // Older backing needs the key too if the heartbeat would otherwise show none.
+    // Older backing needs the field too if the heartbeat would otherwise show none. A rival then
+    // rates it as recent, since a heartbeat has no further way to show it.
     if (own == SUPPORT_BACKED && !implies_backing(heartbeat)) {
         heartbeat->lease.backed = true;
     }
@@ -147,16 +153,21 @@ bool support_exceeds(const struct engine *e, node_id rival, const struct message
         return heartbeat->lease.passive;
     }
     enum support own = own_support(e);
-    // The rival's own confirmation does not show which of the two was cut off. A third member
-    // does, because it would have backed the rival if this leader had been.
+    // If the rival itself was this leader's last backer, that confirmation does not show which of
+    // the two was cut off. Suppose a leads, b has confirmed, and b now returns as a leader. If a
+    // knows a third member c, a counts as backed: had a been cut off, c would have backed b, and
+    // b's heartbeat would show that.
     if (own > SUPPORT_NONE && e->lease.confirmed_by == rival) {
         own = knows_confirmer_besides(e, rival) ? SUPPORT_BACKED : SUPPORT_NONE;
     }
     return own > support_of(heartbeat);
 }
 
-// A leader that receives but cannot send stays against its successor's first heartbeat, and takes
-// a new epoch. The successor never reads that epoch, and goes on with its own.
+// This is for a leader that receives but cannot send. For example, a began with epoch 10:
+//
+//   0 s   b has missed a's heartbeats, and leads with epoch 20. a reads b's first heartbeat, which
+//         shows no backing. So a stays, and takes epoch 30.
+//   4 s   b has never read that epoch. It still has epoch 20, and has backing by now. So a yields.
 bool support_shows_successor(const struct engine *e, const struct message *heartbeat)
 {
     // An older leader has not replaced this one, and support decides about a higher epoch.

@@ -161,7 +161,8 @@ void failure_detector_gone(struct engine *e, const struct peer *peer, struct eff
 
     note_gone(e, id, MEMBER_LOST, fx);
 #if CORE_HAS_LEASE
-    // On Serf, the return of the node's Serf agent makes it no member, so it must be asked (H6).
+    // On Serf, nothing would report the node's return if only its Serf agent has failed. A new
+    // count makes silence.c look for nodes to ask (rule H6).
     if (e->config.misses_crashes) {
         e->suspicions++;
     }
@@ -208,11 +209,12 @@ void failure_detector_receives_again(struct engine *e, node_id id, struct effect
     ranks_update_and_invalidate(e, id, fx);
 }
 
-// If a node returns after being gone for more than two gaps, a pending or holding node sends a
-// `hist`, because the returned node may have been in another partition (rule H3).
+// If a node returns after being gone for more than two gaps, the node that has the turn sends its
+// ring in a `hist`, because the returned node may have been in another partition (rule H3).
 static void send_ring_to_returned(struct engine *e, const struct node *node, struct effects *fx)
 {
-    // A node that returns to a broker sends `init`, which brings the ring anyway (rule S9).
+    // The profile `minimal` saves that message on a broker, the transport with unreliable records.
+    // A node that returns to a broker sends `init`, which brings it the ring anyway (rule S9).
     if (CORE_HAS_PRESENCE && e->config.is_minimal && e->config.has_unreliable_records) {
         return;
     }
@@ -262,7 +264,8 @@ static bool note_return(const struct engine *e, struct node *node, const struct 
     }
 
     // Gossip may deliver an `init` after the `left` of its process. A return therefore takes an
-    // `init` and a `vers`, in either order.
+    // `init` and a `vers`, in either order. The first of them leaves its time for the second: an
+    // `init` in `joined_ns` (beacon_recv.c), and a `vers` in `last_message_ns`.
     if (m->type == MESSAGE_VERS) {
         node->last_message_ns = e->now_ns;
         return node->joined_ns > node->gone_ns;
@@ -270,9 +273,9 @@ static bool note_return(const struct engine *e, struct node *node, const struct 
     return m->type == MESSAGE_INIT && node->last_message_ns > node->gone_ns;
 }
 
-// Whether the message is only a member's heartbeat that promises no further one. Its sender may be
-// a node of release 0.7.0 that is not ready and has not announced that, and must then not be
-// expected to take a turn (rule H6).
+// Whether the message only shows that its sender is alive, as a response to a question does. Such a
+// message does not set `heard`, which would make the schedule expect turns from the sender. A node
+// that runs actord 0.7.0 responds like that without announcing that it is not ready (rule H6).
 static bool is_bare_response(const struct message *m)
 {
 #if CORE_HAS_LEASE
@@ -371,7 +374,8 @@ static void note_readiness(struct engine *e, node_id id, const struct message *m
     if (m->type == MESSAGE_PING || m->type == MESSAGE_HIST) {
         node->ready = value_is_null(m->value) ? READY_NO : READY_YES;
     } else if (m->type == MESSAGE_VERS && m->unready) {
-        // The node has to show again that it can respond; see is_exempt() in silence.c.
+        // The node has to show again that it can respond. One that runs actord 0.7.0 does not, and
+        // must not be asked while it is not ready (rule H6).
         if (CORE_HAS_LEASE && node->ready != READY_NO) {
             node->can_respond = false;
         }
@@ -492,8 +496,9 @@ void failure_detector_view_received(struct engine *e, const struct message *view
     }
 }
 
-// Whether a transport reports the node, or may yet deliver its response to a question (rule H4).
-static bool is_reported(const struct node *node)
+// Whether a transport reports the node as present, or may yet deliver its response to a question
+// (rule H4).
+static bool is_reported_present(const struct node *node)
 {
 #if CORE_HAS_LEASE
     bool is_in_doubt = node->doubt != DOUBT_NONE && node->doubt != DOUBT_CLOSED;
@@ -512,7 +517,7 @@ static bool is_overdue(const struct engine *e, const struct node *node)
         return false;
     }
     // The transport will report its end, and a node that is not ready need not send anything.
-    if (is_reported(node) || node->ready == READY_NO) {
+    if (is_reported_present(node) || node->ready == READY_NO) {
         return false;
     }
     return e->now_ns - node->seen_ns > 2 * beacon_period_ns(e);
@@ -548,7 +553,7 @@ void failure_detector_silent(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
     // The transport will report its end.
-    if (is_reported(node)) {
+    if (is_reported_present(node)) {
         return;
     }
     // It has announced this absence (rule S5), or the questions of rule H6 decide.

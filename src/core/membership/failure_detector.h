@@ -1,6 +1,29 @@
 // SPDX-License-Identifier: MIT
 // The failure detector: tracks other nodes through presence notifications (rule H1), `left` and
 // ordinary traffic.
+//
+// These flags of a node (core/base/nodes.h) are independent of each other:
+//
+//   member        the application's last event about it was `join`
+//   seen          it belongs in the next member list (ranks.c)
+//   heard         its current process has sent a message itself
+//   present       the transport reports it, as a broker does with a retained "presence record"
+//   gone          it has left, was reported as gone or has timed out, and has sent nothing since
+//   has_left      it is gone by its own `left`
+//   is_away       it is gone, but stays a member because it has announced that absence (rule S5)
+//   is_actord     it has shown that it is not a node of the Python package
+//   can_respond   it has sent a lease message, and so responds if it is asked whether it is alive
+//
+// A silent member is asked before it leaves. One that can respond becomes a "suspect", and
+// lease/silence.c asks it. One with a presence record is "in doubt", and doubt.c asks it. The
+// functions for a silent node differ in their effect:
+//
+//   function       the node                                    gone   its turns
+//   _silent        has missed its turns                        no     have stopped already
+//   _expired       has overstayed its announced absence        yes    end, the present one early
+//   _vanished      has no presence record, and no response     yes    end
+//   _timed_out     has not responded to questions              yes    stay in the schedule
+//   _lease_ended   led, and has let its lease run out          yes    stay in the schedule
 #ifndef CORE_MEMBERSHIP_FAILURE_DETECTOR_H
 #define CORE_MEMBERSHIP_FAILURE_DETECTOR_H
 
