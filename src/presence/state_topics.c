@@ -133,6 +133,15 @@ void state_topics_write(struct name_register *names, int64_t now_ns)
     }
 }
 
+void state_topics_write_last(struct name_register *names, int64_t now_ns)
+{
+    const struct pace *pace = &names->states.pace;
+    if (names->is_writer && now_ns >= pace->next_ns) {
+        write_some(names, PENDING_STATE, pace_size(pace, BATCH_MAX), now_ns);
+        write_some(names, PENDING_STATE_REPEAT, pace_size(pace, BATCH_MAX), now_ns);
+    }
+}
+
 int64_t state_topics_deadline(const struct name_register *names)
 {
     if (!names->is_writer || !has_pending_states(names)) {

@@ -27,6 +27,9 @@ void state_topics_settle(struct name_register *names, int64_t now_ns);
 void state_topics_write(struct name_register *names, int64_t now_ns);
 int64_t state_topics_deadline(const struct name_register *names);
 
+// Writes a whole batch without the limit for each 20 ms, because a stopping agent has no later one.
+void state_topics_write_last(struct name_register *names, int64_t now_ns);
+
 // Notes that the broker has refused the entry's state topic, which stays pending.
 void state_topics_refuse(struct name_register *names, struct register_entry *entry, int64_t now_ns);
 

@@ -649,6 +649,26 @@ TEST(changes_and_repeats_have_one_limit_and_a_loss_keeps_its_own_rate, .loops = 
     ck_assert(after_loss > 60 && after_loss <= 75);
 }
 
+// A whole group stops at once, so the writer learns of the others' leaves just before its own end.
+TEST(stopping_writer_does_not_wait_for_the_limit)
+{
+    struct name_register *names = open_crowd();
+    count_states(4000);
+    int marked = 0;
+    FOR_ENTRIES (entry, names) {
+        if (marked++ < 60) {
+            register_mark_pending(names, entry, PENDING_STATE);
+        }
+    }
+    const int before = agent.states;
+    state_topics_write(names, agent.now_ns);
+    state_topics_settle(names, agent.now_ns);
+    ck_assert_int_lt(agent.states - before, 60);
+
+    state_topics_write_last(names, agent.now_ns + 5 * NS_PER_MS);
+    ck_assert_int_eq(agent.states - before, 60);
+}
+
 CASE("R13: stuck events");
 
 TEST(refused_events_stop_neither_rows_nor_states)

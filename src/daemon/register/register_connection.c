@@ -148,7 +148,7 @@ void register_write_last_states(struct group_register *self)
     }
     state_topics_settle(names, clock_boottime_ns());
     member_register_hold_states(&self->members);
-    state_topics_write(names, clock_boottime_ns());
+    state_topics_write_last(names, clock_boottime_ns());
     if (own != NULL && register_is_pending(names, own, PENDING_STATE)) {
         names->ops->write_state(self, own);
     }
