@@ -10,8 +10,8 @@
 //   runs at 12 s      That is more than half a gap late. The node drops what it had planned, and
 //                     pauses for a gap, until 13.5 s.
 //
-// A stall sets two times. Until `quiet_until_ns` the node holds its messages back, which other
-// rules can demand too. Until `backlog_until_ns` it treats what it reads as possibly outdated.
+// A stall sets two times. Until `quiet_until_ns` the node sends little but lease messages, which
+// other rules can demand too. Until `backlog_until_ns`, what it reads may be outdated.
 #include "suspend.h"
 
 #include "beacon_recv.h"

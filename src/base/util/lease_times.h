@@ -30,7 +30,7 @@ static inline int64_t lease_span_ns(int64_t lease_ns, int64_t keepalive_ns)
     return keepalive_ns > 0 && keepalive_ns < span_ns ? keepalive_ns : span_ns;
 }
 
-// Returns how early a command may get SIGTERM under `hold`: the part of that time which is left
+// Returns how early a command may get SIGTERM under `hold`: what is left of lease_span_ns()
 // when the next heartbeat is 1.5 gap overdue. Work that begins to stop only then still outlasts the
 // stall of rule L3.
 static inline int64_t lease_notice_ns(int64_t lease_ns, int64_t keepalive_ns, int64_t heartbeat_ns,

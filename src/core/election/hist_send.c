@@ -4,7 +4,7 @@
 //
 // Every node on the ring could send the same `hist`, and one is enough. Each therefore schedules it
 // after a stagger delay that grows with its position, and cancels it when another one arrives. Only
-// ready nodes send such a scheduled `hist`. Others can send one at once under F2.
+// ready nodes send such a scheduled `hist`. An immediate one (F2, F3) needs no readiness.
 #include "hist_send.h"
 
 #include "core/base/effects.h"

@@ -10,6 +10,7 @@
 //   b   rank 0   claims after  8.5 s     the deputy is always first, and waits a gap less
 //   d   rank 1   claims after 10.375 s   a higher `prefer` comes before the order of the list
 //   c   rank 2   claims after 10.75 s
+//
 // A node waits for the lease, and for a further gap unless it is the deputy. It claims one gap
 // before that wait ends, plus a quarter of a gap for each rank.
 //
@@ -184,6 +185,7 @@ int64_t preferred_joined_ns(const struct engine *e)
 }
 
 // --- Members without work (rule L2) --------------------------------------------------------------
+//
 // candidates.h has a table of the kinds of node.
 
 // Whether the node is a candidate with WORK_SOME or WORK_REQUESTED.
@@ -271,7 +273,7 @@ void candidates_note_work(struct engine *e, node_id id, const struct message *m)
         e->idleness.has_met_program = true;
     } else {
         // The sender is not passive. Only a passive node records that, as WORK_SOME, so it gives
-        // way only to a node whose message it has received while it was passive itself.
+        // way only to programs, and to nodes whose message it has received while it was passive.
         node->work = is_passive(e, SELF) ? WORK_SOME : WORK_UNKNOWN;
     }
 
@@ -304,6 +306,7 @@ node_id candidate_with_other_voters(const struct engine *e)
 }
 
 // --- A blocked channel (rule L2) -----------------------------------------------------------------
+//
 // A group uses two channels, such as two MQTT topics, and an ACL or a bridge may block only one.
 // Member lists and lease messages share the first, and beacons use the second. Each turn holder
 // must publish a list in its turn (rule S2). A beacon without a list therefore suggests that the
@@ -325,10 +328,10 @@ static bool is_active(const struct engine *e, const struct node *node, int64_t p
 
 // Whether one member's lists were missed in `turns` turns in a row, or those of all members
 // together in more than MISSED_LISTS_MAX.
-// For example, a's lists are missed twice, which is enough for `turns` = 2. In a large group no
-// member has two turns soon enough, but one miss each of a, b, c and d exceeds the total of 3.
+// For example, a's lists are missed twice, which is enough for `turns` = 2. On a long ring a second
+// turn comes late, but one miss each of a, b, c and d exceeds the total of 3.
 //
-// A member that gets no further turn cannot reset its count. Its count therefore stops counting
+// A silent member cannot reset its count. Its count therefore stops counting
 // when it has been silent for a round of the ring, and for the total after `total_periods`.
 static bool has_missed_lists(const struct engine *e, int turns)
 {

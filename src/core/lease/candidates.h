@@ -9,7 +9,8 @@
 //   IDLE        an agent without anything to run     NONE beside a REQUESTED, otherwise UNKNOWN
 //   NONE        a program that has no use for it     NONE
 //
-// A node with NONE is "passive", and leads only if it knows no candidate that has work.
+// A node with NONE is "passive", and leads only if it knows no candidate that has work. It records
+// SOME for another node whose message has announced nothing, and so is that of a node with work.
 #ifndef CORE_LEASE_CANDIDATES_H
 #define CORE_LEASE_CANDIDATES_H
 

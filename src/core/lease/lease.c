@@ -510,7 +510,7 @@ static void handle_rival(struct engine *e, node_id rival, const struct message *
         yield_to_rival(e, heartbeat, fx);
         return;
     }
-    // The rival has the lower epoch, and yields when it reads this leader's next heartbeat.
+    // The rival has the lower epoch, so it decides when it reads this leader's next heartbeat.
     if (heartbeat->epoch < lease->epoch) {
         lease_schedule_heartbeat(e);
         return;

@@ -15,8 +15,8 @@ void lease_claim(struct engine *e, bool is_successor, struct effects *fx);
 // neither.
 void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *fx);
 
-// Handles a disconnection, and is also called before a connection. A lease that no other node can
-// cut short runs on (rule L9).
+// Handles a disconnection, and is also called before a connection. The lease may outlast the
+// disconnection (rule L9).
 void lease_link_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 
 // Steps down as leader gracefully. If the application asked to retain the lease, renewals continue

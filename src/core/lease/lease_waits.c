@@ -5,11 +5,12 @@
 //
 // The gap is 1.5 s and the lease 10 s. The leader a names b as its deputy, the first to take over:
 //
-//    0.0 s   a sends a heartbeat, which lets it lead until 9.8 s: the lease less 2 % for clock
-//    error. 0.2 s   b reads it, and waits until 10.2 s. c reads it too, and waits until 11.7 s.
+//    0.0 s   a sends a heartbeat, and may lead until 9.8 s at most: the lease less 2 %.
+//    0.2 s   b reads it, and waits until 10.2 s. c reads it too, and waits until 11.7 s.
 //
 // The extra gap lets a heartbeat that a sends just before 9.8 s reach c in time. The deputy does
 // without it, so that it takes over sooner, and must confirm such a heartbeat instead (renewal.c).
+//
 // A node also waits for the successor that a leader has named. And after each connection it waits
 // for a leader that it may have missed; see connection_wait_end_ns(). After an outage, the previous
 // leader is the `resumer`, and may claim before the others (rule L9).
@@ -398,7 +399,7 @@ static bool link_has_worked(const struct engine *e, int64_t since_ns)
 static bool leader_has_failed(const struct engine *e, const struct lease_wait *wait)
 {
     const struct node *node = nodes_get(&e->nodes, wait->who);
-    // A leader that has reconnected lost its role in the outage, so no heartbeat is due from it.
+    // It is present and has sent `init` since its last heartbeat, so only its role has ended.
     if (node->has_rejoined && node->present) {
         return false;
     }

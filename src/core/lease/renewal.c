@@ -4,7 +4,7 @@
 // moves `until`, the time up to which this node may act as the leader. lease.c decides whether the
 // node wants the lease at all.
 //
-// The gap is 1.5 s and the lease 10 s. The leader a names b as its deputy, the first to take over:
+// The gap is 1.5 s, the lease 10 s and the keepalive 30 s. The leader a names b as its deputy:
 //
 //    0.0 s   a sends a heartbeat, and b will wait until 10 s. The broker acknowledges it, so it
 //            counts, and `until` is 9.8 s: the lease less its margin.
@@ -489,9 +489,9 @@ void renewal_init_received(struct engine *e)
 {
     lease_schedule_heartbeat(e);
 
-    // An agent greets a newcomer with a message of its own, a `tell`. If that came first, and this
-    // node were cut off right after it, the newcomer would take it for alive and without a lease
-    // (rule L2). Under voting, that mistake does no harm.
+    // A claimant repeats its claim at once, ahead of its agent's greeting (`tell`). A starting
+    // `actord -- COMMAND` that received only the greeting would not wait for this node's lease
+    // (rules L1, L2). Voting does not need this.
     if (e->lease.state != LEASE_CLAIMING || is_voting(e)) {
         return;
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Decides, from the settings alone, after how much silence a member is asked, and how far apart the
-// questions are (rule H6). It also computes how soon a dead member leaves.
+// Decides, from the settings and the size of the group, after how much silence a member is asked,
+// and how far apart the questions are (rule H6). It also computes how soon a dead member leaves.
 #include "silence_times.h"
 
 #include "core/base/predicates.h"

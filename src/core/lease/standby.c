@@ -141,7 +141,7 @@ static int64_t claim_ns(const struct engine *e, uint32_t rank)
     if (may_inherit(e)) {
         return pause_end_ns;
     }
-    // A claim would add to the server's load. Voting does not use acknowledgements (rule U1).
+    // A busy link delays a claim (rule J6). Voting does not use acknowledgements (rule U1).
     if (is_link_busy(e) && !is_voting(e)) {
         return NEVER;
     }

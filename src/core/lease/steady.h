@@ -18,8 +18,8 @@
 //   backing      a leader has it once a member has confirmed one of its heartbeats
 //   keepalive    how long a node may act on the acknowledgement of a packet by a server, which is a
 //                broker or a Serf agent. `keepalive_ns` is 0 without a server
-//   pause        a short time after a stall of this process, in which it only reads (suspend.c)
-//   voting       the optional mode in which a lease needs the votes of a majority of the members.
+//   pause        a short time after a stall, in which this node begins no role (suspend.c)
+//   voting       the optional mode in which a lease needs the votes of a majority of the voters.
 //                A broker, the "witness", breaks a tie
 //
 // failure_detector.h explains the flags of a node. Labels such as L3 name the rules of
@@ -60,8 +60,8 @@ void steady_expire(struct engine *e, struct effects *fx);
 void steady_due(struct engine *e, bool is_timer, struct effects *fx);
 int64_t steady_due_ns(const struct engine *e);
 
-// Call with all effects of a step. If they report the leader's leave, and that was wrong, its next
-// heartbeat announces it as the leader again.
+// Call with all effects of a step. If they have the leader's `leave`, but the leader is alive, its
+// next heartbeat announces it to the application again.
 void steady_note_effects(struct engine *e, const struct effects *fx);
 
 // Whether this node could hand the steady role over to `successor` now. NAME_NONE stands for any

@@ -12,7 +12,7 @@
 //   12.0 s   Another message of b arrives. The report was wrong, and b joins again.
 //
 // A process is identified by its random nonce, here called its "incarnation". lease/silence.c and
-// doubt.c ask a silent member before it leaves.
+// doubt.c ask most silent members before they leave.
 #include "failure_detector.h"
 
 #include "absence.h"
@@ -279,7 +279,7 @@ static bool note_return(const struct engine *e, struct node *node, const struct 
 static bool is_bare_response(const struct message *m)
 {
 #if CORE_HAS_LEASE
-    // A voter that is not ready announces that with its first vote (rule U2).
+    // A disabled voter sends a `vers` before its first vote (rule U2).
     if (message_is_vote(m)) {
         return false;
     }

@@ -2,7 +2,7 @@
 // The failure detector: tracks other nodes through presence notifications (rule H1), `left` and
 // ordinary traffic.
 //
-// These flags of a node (core/base/nodes.h) are independent of each other:
+// These are the main flags of a node; core/base/nodes.h describes all:
 //
 //   member        the application's last event about it was `join`
 //   seen          it belongs in the next member list (ranks.c)
@@ -10,11 +10,11 @@
 //   present       the transport reports it, as a broker does with a retained "presence record"
 //   gone          it has left, was reported as gone or has timed out, and has sent nothing since
 //   has_left      it is gone by its own `left`
-//   is_away       it is gone, but stays a member because it has announced that absence (rule S5)
+//   is_away       it is absent, but stays a member because it has announced that (rule S5)
 //   is_actord     it has shown that it is not a node of the Python package
 //   can_respond   it has sent a lease message, and so responds if it is asked whether it is alive
 //
-// A silent member is asked before it leaves. One that can respond becomes a "suspect", and
+// Most silent members are asked before they leave. One that can respond becomes a "suspect", and
 // lease/silence.c asks it. One with a presence record is "in doubt", and doubt.c asks it. The
 // functions for a silent node differ in their effect:
 //
