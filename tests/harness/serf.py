@@ -77,6 +77,13 @@ class Agent(Process):
              f"-rpc-auth={KEY}", "-delete", PRESENCE + name], stdin=subprocess.DEVNULL,
             capture_output=True, timeout=deadline(10), check=True)
 
+    def join(self, other: "Agent") -> None:
+        """Merges their clusters."""
+        subprocess.run(
+            [*self.prefix, self.program, "join", f"-rpc-addr=127.0.0.1:{self.rpc}",
+             f"-rpc-auth={KEY}", f"{other.address}:{other.gossip}"], stdin=subprocess.DEVNULL,
+            capture_output=True, timeout=deadline(10), check=True)
+
     def known(self) -> int:
         """How many those are."""
         return len(self.members())

@@ -334,16 +334,24 @@ def freeze_agent_serf(world: World) -> None:
 # --- The network between them ------------------------------------------------------------------
 
 
+def first_foreign_history(world: World, sides: Sequence[list[Node]], after: float) -> list[str]:
+    """The history of the first beacon that a node with --raw has received from the other side after that time."""
+    side_of = {node.name: side for side in sides for node in side}
+    return next(raw["message"]["history"] for raw in world.events("raw", after)
+                if raw["message"]["t"] == "ping" and raw.node not in side_of[raw["message"]["node"]])
+
+
 @case(seconds=90, long_lease=True, partitioned=True, real_clock=SERF)
 def split_serf(world: World) -> None:
     """Four hosts with an agent each, two and two of which are apart for five cycles: each side has
-    its turns; when the agents have met again both report it, and share one rotation."""
+    its turns; when the agents have met again, all share one rotation (I4). Some node reports `recover`, unless Serf
+    first delivers an old beacon that names both sides (doc/serf.md)."""
     world.overlap_allowed = float("inf")  # two islands have a holder each
     lan = Lan(4)
     world.stack.callback(lan.close)
     cluster = start_agents(world, "abcd", lan.hosts)
     world.places = {name: host.prefix for name, host in zip("abcd", lan.hosts)}
-    nodes = world.group("abcd")
+    nodes = world.group("abcd", "--raw")
     world.await_all_tagged(nodes)
     check(not list(referee.overlaps(nodes)), "two are tagged before the split")
     lan.split({1, 2}, {3, 4})
@@ -351,11 +359,32 @@ def split_serf(world: World) -> None:
     for side in sides:
         await_own_turns(world, side, apart)
     world.wait("split of the agents", 20, lambda: cluster.agents["a"].known() == 2)
+    healing = now()
     lan.heal()
-    healed = cluster.await_together()
-    check_one_rotation(world, nodes, healed)
-    for side in sides:
-        check(any(world.events("recover", apart, node) for node in side),
-              f"none of {' '.join(node.name for node in side)} reports that the islands have met")
+    check_one_rotation(world, nodes, cluster.await_together() + world.timing.gap)  # the latency of I4
+    history = first_foreign_history(world, sides, healing)
+    if any(set(history) <= {node.name for node in side} for side in sides):
+        check(world.events("recover", healing), f"no node reports recover after a beacon with the history {history}")
+    else:
+        world.note(f"an old beacon came first, with the history {history}")
     droppers = [node.name for node in nodes if node.said("came too late")]
     world.note(f"what was old was dropped by {' '.join(droppers) or 'none'}")
+
+
+@case(seconds=35, long_lease=True, partitioned=True, real_clock=SERF)
+def clusters_meet_serf(world: World) -> None:
+    """Two clusters of two agents are joined for the first time. No beacon, however old, names both sides, so some
+    node reports `recover` (I4), with the turn holders of each side."""
+    world.overlap_allowed = float("inf")  # two islands have a holder each
+    clusters, sides = [], []
+    for names in ("ab", "cd"):
+        clusters.append(start_agents(world, names))
+        sides.append(world.group(names))
+    for side in sides:
+        world.await_all_tagged(side)
+        await_own_turns(world, side, world.start)
+    joining = now()
+    clusters[0].agents["a"].join(clusters[1].agents["c"])
+    recover = world.await_event("recover", TOLD + world.timing.rescue_max, after=joining)
+    own, other = ("ab", "cd") if recover.node in sides[0] else ("cd", "ab")
+    check(set(recover["local"]) <= set(own) and set(recover["remote"]) <= set(other), recover.data)
