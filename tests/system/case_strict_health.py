@@ -13,6 +13,8 @@ from ctl import ctl
 from processes import ACTORD, ROOT, Node
 from world import World
 
+RULES = ROOT / "doc/alerts.yml"
+
 
 def run_check(*options: str) -> subprocess.CompletedProcess:
     done = subprocess.run([ACTORD, "--check", "--group", "g", "--listen", "none", *options], text=True,
@@ -71,7 +73,7 @@ def ready_follows_quorum(world: World) -> None:
 
 @case(seconds=6)
 def strict_metrics(world: World) -> None:
-    """The metrics follow the calls, and Prometheus accepts them and the alert rules."""
+    """The metrics follow the calls, and include all that the alert rules use."""
     node = members(world, "a", "--strict-memory", "2", expect=1, store=True, election=LONG_ELECTION)[0]
     term = leader(world)["term"]
     before = metrics(node)
@@ -80,11 +82,21 @@ def strict_metrics(world: World) -> None:
     check(after["term"] >= term and after["applied_index"] >= index and after["lag_entries"] == 0, after)
     check(after["memory_bytes"] > before["memory_bytes"] + 1000 and after["memory_limit_bytes"] == 2 << 20, after)
     check(all(after[name] > before[name] for name in ("flushes_total", "flush_seconds_total")), after)
-    rules = ROOT / "doc/alerts.yml"
-    used = set(re.findall(r"actord_strict_(\w+)", rules.read_text()))
+    used = set(re.findall(r"actord_strict_(\w+)", RULES.read_text()))
     check(used <= set(after), f"the alert rules use unknown metrics: {used - set(after)}")
-    if promtool := shutil.which("promtool"):
-        for words in (["metrics"], ["rules", str(rules)]):
-            done = subprocess.run([promtool, "check", *words], input=api.ask(node.socket, "/metrics")[1], text=True,
-                                  capture_output=True, timeout=deadline(20), check=False)
-            check(done.returncode == 0, done)
+
+
+@case(seconds=4)
+def strict_metrics_for_prometheus(world: World) -> None:
+    """Prometheus accepts the metrics of a strict group, and the alert rules."""
+    promtool = shutil.which("promtool")
+    if promtool is None:
+        raise Skip("promtool is not installed")
+    node = members(world, "a", expect=1, store=True, election=LONG_ELECTION)[0]
+    leader(world)
+    text = api.ask(node.socket, "/metrics")[1]
+    check("\nactord_strict_" in text, text)
+    for words in (["metrics"], ["rules", str(RULES)]):
+        done = subprocess.run([promtool, "check", *words], input=text, text=True, capture_output=True,
+                              timeout=deadline(20), check=False)
+        check(done.returncode == 0, done)
