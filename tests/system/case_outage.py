@@ -102,6 +102,7 @@ def member_of_old_release_is_logged(world: World) -> None:
     world.await_event("link-up", 5)
     for name in ("old", "old", "other"):
         tap.say(TOPIC, vers(name, 0, cycle=STEADY.cycle, gap=STEADY.gap, nonce=7, rules=3))
-    world.await_word(node, r"warning: .*0\.2\.0.*upgrade or stop that member \(other\)")
+    for name in ("old", "other"):
+        world.await_word(node, rf"warning: .*0\.2\.0.*upgrade or stop that member \({name}\)")
     lines = [line for line in list(node.log) if "upgrade or stop that member (old)" in line]
     check(len(lines) == 1, f"not one warning: {lines}")

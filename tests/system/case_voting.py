@@ -134,6 +134,7 @@ def voting_manual_steps(world: World) -> None:
     for text in (pair, three):
         for name in ("web1", "web2"):
             change(name, text)
+    world.await_word(nodes["web1"], "other voters or none")  # while only one of the two had changed
     start("web3", three)
     await_causes(world, list(nodes.values()))
     nodes["web3"].terminate()

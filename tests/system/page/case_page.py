@@ -350,6 +350,7 @@ def announce(world: World, count: int) -> Tap:
         tap.publish(f"actor/@/{name}", json.dumps(about).encode())
         tap.say("actor/g", {"node": name, "version": 0, "cycle": 2.0, "gap": 0.3, "nodes": 5, "splits": 4,
                             "n_hosts": 10, "force_in": False, "nonce": number, "ready": False, "t": "vers"})
+    world.await_word(world.nodes[0], "a member runs release 0.2.0 or older")
     return tap
 
 
