@@ -195,6 +195,7 @@ class Node(Process):
         self.true_time = true_time  # of a stamp, where the clock of the node is made wrong
         self.events: list[Event] = []
         self.log: list[str] = []
+        self.timed_log: list[tuple[float, str]] = []  # for the judges: each line, and when it was read
         self.told = told
         self.freezes: list[float] = []
         self.left_at: list[float] = []  # when it has left its group, and so knows nobody
@@ -220,6 +221,7 @@ class Node(Process):
     def read_log(self) -> None:
         for line in self.process.stderr:
             line = line.decode(errors="replace").rstrip("\n")
+            self.timed_log.append((now(), line))
             self.log.append(line)
             self.told(self, line)
         self.process.wait()
@@ -234,7 +236,7 @@ class Node(Process):
     def parse(self, line: str) -> Event:
         try:
             data = json.loads(line)
-            for key in data.keys() & {"mono", "until"}:
+            for key in data.keys() & {"mono", "until", "ends"}:
                 data[key] = self.true_time(data[key])
             return Event(self, data["event"], data["group"], float(data["mono"]), data)
         except (ValueError, KeyError, TypeError):

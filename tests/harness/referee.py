@@ -8,38 +8,6 @@ from typing import Callable, Iterable, Iterator, Sequence
 from clock import Inconclusive, check, deadline, longest_stall, now, verdict, wait_until
 from processes import Event, Node
 
-# What each event carries beside event, group, node, time and mono.
-KEYS = {
-    "link-up": "url",
-    "link-down": "url reason",
-    "setup": "version cycle gap nodes splits n_hosts force_in by",
-    "tag": "value slot until",
-    "renew": "slot until",
-    "untag": "slot reason",
-    "detag": "slot by",
-    "ping": "leader value",
-    "good-node": "nodes",
-    "recover": "prio replace local remote",
-    "slot": "slot leader ring full members",
-    "join": "member reason",
-    "leave": "member reason",
-    "deaf": "member",
-    "settled": "index total view members",
-    "roster": "view settled members",
-    "steady": "until",
-    "unsteady": "reason",
-    "steady-ping": "leader",
-    "shard": "shard shard_number epoch until",
-    "unshard": "shard shard_number epoch reason",
-    "shards": "owned until",
-    "lost": "count",
-}
-REASONS = {
-    "untag": "end handover disabled lease suspend link stop".split(),
-    "unsteady": "end handover disabled lease suspend link stop".split(),
-    "join": "new returned".split(),
-    "leave": "left lost expired deaf unhealthy".split(),
-}
 RFC_3339 = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z")
 
 
@@ -199,14 +167,10 @@ def check_members(node: Node, group: str, reported: set[tuple[str, str]]) -> Non
 
 
 def check_shape(event: Event) -> None:
-    """What programs that read events rely on."""
+    """What the events of every release and of Python nodes have. judges.py checks those of this build further."""
     check(event.kind != "no event", f"{event.node.name} prints what is no event: {event.data}")
     check(event["node"] == event.node.name, f"an event of another node's name: {event.data}")
     check(RFC_3339.fullmatch(str(event["time"])), f"not RFC 3339 to the millisecond: {event.data}")
-    missing = [key for key in KEYS.get(event.kind, "").split() if key not in event.data]
-    check(not missing, f"an event without {' '.join(missing)}: {event.data}")
-    if event.kind in REASONS:
-        check(event["reason"] in REASONS[event.kind], f"an unknown reason: {event.data}")
 
 
 def check_events(nodes: Iterable[Node]) -> None:

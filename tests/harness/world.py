@@ -15,6 +15,7 @@ import threading
 import time
 from typing import Any, Callable, Optional, Sequence, Union
 
+import judges
 import referee
 from clock import (ALLOWANCE, IS_VIRTUAL, Failure, Inconclusive, Skip, check, check_duration, check_unless_stalled,
                    deadline, expired, now)
@@ -92,6 +93,7 @@ class World:
         self.news = threading.Condition()
         self.trace: collections.deque[str] = collections.deque(maxlen=TRACE_LINES)
         self.notes: list[str] = []
+        self.awaited: list[str] = []  # the patterns of await_word()
         self.overlap_allowed = 0.0  # seconds with two turn holders
         self.is_partitioned = False  # each side has its own steady leader
         self.lease_options: Sequence[str] = ()  # for every node of this build
@@ -109,6 +111,10 @@ class World:
         self.inners.append(world)
         self.stack.callback(world.close)
         return world
+
+    def family(self) -> list["World"]:
+        """This world, and all in it."""
+        return [self, *(world for inner in self.inners for world in inner.family())]
 
     def note(self, fact: str) -> None:
         """A figure to be shown with the result."""
@@ -195,7 +201,9 @@ class World:
                 self.news.wait(pause)
 
     def await_word(self, node: Node, pattern: str) -> None:
-        """A line of its log matches; lines are read a little later than they are written."""
+        """A line of its log matches; lines are read a little later than they are written. From then on, any node of
+        this world may log such a line, even with a grave phrase."""
+        self.awaited.append(pattern)
         self.wait(f'line of {node.name} with "{pattern}"', 5, lambda: node.said(pattern))
 
     def check_alive(self) -> None:
@@ -298,12 +306,24 @@ def judge(world: World, case: Callable[[World], None]) -> None:
              lambda: referee.check_one_holder(world.nodes, world.overlap_allowed, world.timing.gap),
              lambda: world.is_partitioned or referee.check_one_steady(world.nodes, world.timing.gap)]
     errors = []
+
+    def attempt(step: Callable[..., object], *arguments: object) -> None:
+        try:
+            step(*arguments)
+        except Exception as error:
+            errors.append(error)
+
     with contextlib.closing(world):
         for step in steps:
-            try:
-                step()
-            except Exception as error:
-                errors.append(error)
+            attempt(step)
+        if not errors:  # otherwise the lines of the exits would displace those that explain the failure
+            for one in world.family():
+                attempt(judges.check_exits, one.nodes, one.dir)
+            attempt(world.check_no_crash)
+        for one in world.family():
+            attempt(judges.check_no_grave_phrase, one.nodes, one.awaited)
+            attempt(judges.check_no_flood, one.nodes)
+            attempt(judges.check_events, one.nodes)
     if errors:
         raise worst(errors)
 
