@@ -287,6 +287,103 @@ TEST(late_event_of_a_group_that_was_left_is_ignored)
     stop_fake(&a, &fake);
 }
 
+// --- Messages in pieces --------------------------------------------------------------------------
+
+CASE("pieces");
+
+// The keepalive is long, because the response to a ping would land inside a test's message.
+static void start_without_pings(struct host *host, struct fake_agent *fake)
+{
+    prepare_fake(host, fake);
+    host->config.keepalive_ns = 600 * SHORT_KEEPALIVE_NS;
+    host_open(host);
+    host_join(host, "g");
+    RUN_UNTIL(host->is_up, SOON_MS);
+    settle(host);
+    ck_assert_int_eq(uv_tcp_nodelay(fake->last, 1), 0);
+}
+
+// Lets the transport read these bytes before any further ones are sent.
+static void send_piece(struct fake_agent *fake, const char *bytes, size_t len)
+{
+    fake_agent_send(fake, bytes, len);
+    hosts_turn(1);
+}
+
+// The length of the second payload needs two bytes.
+TEST(events_are_delivered_wherever_their_bytes_are_cut)
+{
+    struct host a;
+    struct fake_agent fake;
+    char bytes[1024], payload[301] = "";
+    memset(payload, 'x', sizeof payload - 1);
+    start_without_pings(&a, &fake);
+    size_t first = fake_agent_write_event(&fake, "actor.g", 70000, "one", bytes, sizeof bytes);
+    size_t len = first + fake_agent_write_event(&fake, "actor.g", 70000, payload, bytes + first,
+                                                sizeof bytes - first);
+
+    for (size_t cut = 1; cut < len; cut++) {
+        a.messages = 0;
+        send_piece(&fake, bytes, cut);
+        RUN_UNTIL(a.messages == (cut >= first), SOON_MS);
+        send_piece(&fake, bytes + cut, len - cut);
+        RUN_UNTIL(a.messages == 2, SOON_MS);
+        ck_assert_str_eq(a.first, "one");
+        ck_assert_uint_eq(a.length, strlen(payload));
+    }
+
+    a.messages = 0;
+    for (size_t at = 0; at < len; at++) {
+        send_piece(&fake, bytes + at, 1);
+    }
+    RUN_UNTIL(a.messages == 2, SOON_MS);
+    ck_assert_int_eq(a.downs, 0);
+    stop_fake(&a, &fake);
+}
+
+// The event's body has 64 KiB in the first run, and a byte more in the second. Its last field is
+// unknown to the transport.
+TEST(message_in_pieces_may_have_64_kib, .loops = 2)
+{
+    static const char start[] = "\x84\xa5LTime\x01\xa4Name\xa7"
+                                "actor.g\xa7Payload\xc4\x01x\xa3Pad\xc5";
+    static const char padding[64 * 1024];
+    struct host a;
+    struct fake_agent fake;
+    start_without_pings(&a, &fake);
+    size_t len = sizeof padding + (size_t)_i - strlen(start) - 2;
+    send_piece(&fake,
+               "\x82\xa5"
+               "Error\xa0\xa3Seq",
+               12);
+    send_piece(&fake, (const char[]){(char)fake.stream}, 1);
+    send_piece(&fake, start, strlen(start));
+    send_piece(&fake, (const char[]){(char)(len >> 8), (char)len}, 2);
+    send_piece(&fake, padding, len - 1);
+    send_piece(&fake, padding, 1);
+    RUN_UNTIL(a.messages + a.downs > 0, SOON_MS);
+    ck_assert_str_eq(a.last, _i == 0 ? "x" : "");
+    ck_assert_str_eq(a.reasons, _i == 0 ? "" : "the Serf agent sends a message of over 64 KiB\n");
+    stop_fake(&a, &fake);
+}
+
+TEST(piece_of_a_lost_connection_does_not_spoil_the_next)
+{
+    struct host a;
+    struct fake_agent fake;
+    char bytes[128];
+    start_without_pings(&a, &fake);
+    size_t len = fake_agent_write_event(&fake, "actor.g", 1, "cut", bytes, sizeof bytes);
+    send_piece(&fake, bytes, len - 1);
+    fake_agent_drop(&fake);
+    RUN_UNTIL(a.ups == 2, SOON_MS);
+    fake_agent_send_event(&fake, "actor.g", 2, "whole");
+    RUN_UNTIL(a.messages == 1, SOON_MS);
+    ck_assert_str_eq(a.last, "whole");
+    ck_assert_str_eq(a.reasons, "the connection to the Serf agent is lost\n");
+    stop_fake(&a, &fake);
+}
+
 // --- Event names ---------------------------------------------------------------------------------
 
 CASE("names");
