@@ -3,6 +3,7 @@
 // that it wipes passwords before it frees them. The linker replaces malloc(), calloc() and free()
 // with the wrappers below.
 #include "asyncactor/actor.h"
+#include "asyncactor/voting.h"
 #include "fake.h"
 #include "harness/test.h"
 
@@ -371,6 +372,13 @@ TEST(passwords_are_wiped, .unless = is_under_valgrind(), .skip = lack_of_transpo
         actor_link_free(link);
         actor_link_config_free(link_config);
     }
+    // A witness's URL is freed when it is refused, when it is replaced, and with its configuration.
+    struct actor_config *config = actor_config_new();
+    ck_assert_int_eq(actor_config_set_witness(config, urls_with_password[1]), ACTOR_EINVAL);
+    for (int i = 0; i < 2 && user != NULL; i++) {
+        ck_assert_int_eq(actor_config_set_witness(config, urls_with_password[0]), ACTOR_OK);
+    }
+    actor_config_free(config);
     searches_freed_blocks = false;
     ck_assert_int_eq(secrets_found, 0);
 }
