@@ -2,16 +2,18 @@
 // A minimal MQTT server, which responds like brokers that are older, stricter or less polite than
 // mosquitto.
 #include "fake_broker.h"
+#include "base/os/endpoint.h"
 
-#include <arpa/inet.h>
 #include <check.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 struct peer {
     uv_tcp_t tcp; // must be the first member, for casts
     struct fake_broker *broker;
+    struct peer *older; // the next in the list of open connections, which begins at `last`
     int version;
     size_t len;
     unsigned char bytes[8192];
@@ -24,12 +26,18 @@ static void on_peer_closed(uv_handle_t *handle)
 
 static void drop(struct peer *peer)
 {
-    if (!uv_is_closing((uv_handle_t *)&peer->tcp)) {
-        if (peer->broker->last == &peer->tcp) {
-            peer->broker->last = NULL;
-        }
-        uv_close((uv_handle_t *)&peer->tcp, on_peer_closed);
+    if (uv_is_closing((uv_handle_t *)&peer->tcp)) {
+        return;
     }
+    for (struct peer *at = (struct peer *)peer->broker->last; at != NULL; at = at->older) {
+        if (at->older == peer) {
+            at->older = peer->older;
+        }
+    }
+    if (peer->broker->last == &peer->tcp) {
+        peer->broker->last = (uv_tcp_t *)peer->older;
+    }
+    uv_close((uv_handle_t *)&peer->tcp, on_peer_closed);
 }
 
 static void respond(struct peer *peer, const unsigned char *bytes, size_t len)
@@ -91,17 +99,28 @@ static size_t read_uint16(const unsigned char *at)
     return (size_t)(at[0] << 8 | at[1]);
 }
 
+// Returns whether the string at `at`, which begins with its length, is `text`. That may be NULL.
+static bool is_string(const unsigned char *at, const char *text)
+{
+    return text != NULL && strlen(text) == read_uint16(at) &&
+           memcmp(text, at + 2, strlen(text)) == 0;
+}
+
+// Returns the client identifier of a CONNECT packet, which follows the properties of MQTT 5.
+static const unsigned char *find_client_id(const unsigned char *body)
+{
+    return body[6] == 5 ? body + 11 + body[10] : body + 10;
+}
+
 // Returns the size of the will's payload in a CONNECT packet, or -1 if there is no will.
 static int will_size(const unsigned char *body)
 {
     bool v5 = body[6] == 5;
-    // The payload follows the properties, the client identifier, the will's properties and its
-    // topic.
-    const unsigned char *at = body + 10;
+    // The payload follows the client identifier, the will's properties and its topic.
+    const unsigned char *at = find_client_id(body);
     if ((body[7] & 4) == 0) {
         return -1;
     }
-    at += v5 ? 1 + at[0] : 0;
     at += 2 + read_uint16(at);
     at += v5 ? 1 + at[0] : 0;
     at += 2 + read_uint16(at);
@@ -111,6 +130,17 @@ static int will_size(const unsigned char *body)
 static void on_connect(struct peer *peer, const unsigned char *body)
 {
     struct fake_broker *broker = peer->broker;
+    const unsigned char *id = find_client_id(body);
+    if (is_string(id, "") && (body[7] & 2) == 0) { // MQTT-3.1.3-8: "Identifier rejected"
+        broker->probes++;
+        respond(peer, (unsigned char[]){0x20, 2, 0, 2}, broker->is_mute_probe ? 0 : 4);
+        return;
+    }
+    while (broker->evicts && peer->older != NULL) {
+        drop(peer->older);
+    }
+
+    snprintf(broker->client_id, sizeof broker->client_id, "%.*s", (int)read_uint16(id), id + 2);
     int number = broker->connections++ % FAKE_CONNECTIONS_MAX;
     peer->version = broker->versions[number] = body[6]; // after "MQTT" and its length
     ck_assert_msg((body[7] & 2) != 0, "not a clean start");
@@ -131,11 +161,13 @@ static void on_connect(struct peer *peer, const unsigned char *body)
     }
 }
 
-static bool is_acknowledged(const struct fake_broker *broker, const unsigned char *body)
+// Returns `code` if it applies to the topic or filter at `topic`, and otherwise the code of
+// success.
+static unsigned char code_for(const struct fake_broker *broker, const unsigned char *topic,
+                              int code)
 {
-    const char *mute = broker->mute_topic;
-    return !broker->is_mute_pub && (mute == NULL || strlen(mute) != read_uint16(body) ||
-                                    memcmp(mute, body + 2, strlen(mute)) != 0);
+    bool applies = broker->only_topic == NULL || is_string(topic, broker->only_topic);
+    return applies ? (unsigned char)code : 0;
 }
 
 static void on_publish(struct peer *peer, unsigned char type, const unsigned char *body, size_t len)
@@ -145,7 +177,7 @@ static void on_publish(struct peer *peer, unsigned char type, const unsigned cha
     bool v5 = peer->version == 5, is_qos1 = (type & 2) != 0;
     size_t payload = (size_t)(body + len - id) - (is_qos1 ? 2 : 0) - v5;
     bool is_large = broker->payload_max > 0 && payload > (size_t)broker->payload_max;
-    unsigned char code = is_large ? 0x95 : (unsigned char)broker->puback;
+    unsigned char code = is_large ? 0x95 : code_for(broker, body, broker->puback);
     broker->retained += type & 1;
     broker->qos1 += is_qos1;
     if ((type & 1) != 0 && broker->ends_for_retained) {
@@ -153,10 +185,14 @@ static void on_publish(struct peer *peer, unsigned char type, const unsigned cha
         drop(peer);
         return;
     }
+    if (is_string(body, broker->fatal_topic)) {
+        drop(peer);
+        return;
+    }
     if (!is_large) {
         echo_publish(peer, type, body, len);
     }
-    if (is_qos1 && is_acknowledged(broker, body)) {
+    if (is_qos1 && !broker->is_mute_pub && !is_string(body, broker->mute_topic)) {
         respond(peer, (unsigned char[]){0x40, v5 ? 3 : 2, id[0], id[1], code}, v5 ? 5 : 4);
     }
 }
@@ -165,7 +201,6 @@ static void on_packet(struct peer *peer, unsigned char type, const unsigned char
 {
     struct fake_broker *broker = peer->broker;
     bool v5 = peer->version == 5;
-    unsigned char suback = (unsigned char)broker->suback;
     peer->broker->requests += type >> 4 == 8 || type >> 4 == 10;
     switch (type >> 4) {
     case 1:
@@ -179,8 +214,10 @@ static void on_packet(struct peer *peer, unsigned char type, const unsigned char
             break;
         }
         if (v5) {
+            unsigned char suback = code_for(broker, body + 3 + body[2], broker->suback);
             respond(peer, (unsigned char[]){0x90, 4, body[0], body[1], 0, suback}, 6);
         } else {
+            unsigned char suback = code_for(broker, body + 2, broker->suback);
             respond(peer, (unsigned char[]){0x90, 3, body[0], body[1], suback}, 5);
         }
         break;
@@ -241,14 +278,20 @@ static void on_accept(uv_stream_t *server, int status)
     uv_tcp_init(server->loop, &peer->tcp);
     ck_assert_int_eq(uv_accept(server, (uv_stream_t *)&peer->tcp), 0);
     uv_read_start((uv_stream_t *)&peer->tcp, on_alloc, on_read);
+    peer->older = (struct peer *)peer->broker->last;
     peer->broker->last = &peer->tcp;
 }
 
 void fake_broker_start(struct fake_broker *broker, uv_loop_t *loop)
 {
+    fake_broker_start_at(broker, loop, "127.0.0.1", 0);
+}
+
+void fake_broker_start_at(struct fake_broker *broker, uv_loop_t *loop, const char *ip, int port)
+{
     signal(SIGPIPE, SIG_IGN); // the broker may write to a client that has gone
-    struct sockaddr_in address;
-    int size = sizeof address;
+    struct endpoint at;
+    int size = sizeof at.address;
     *broker = (struct fake_broker){.will_max = -1,
                                    .connack5 = {0x20, 3, 0, 0, 0},
                                    .connack5_len = 5,
@@ -256,11 +299,11 @@ void fake_broker_start(struct fake_broker *broker, uv_loop_t *loop)
                                    .connack4_len = 4};
     uv_tcp_init(loop, &broker->server);
     broker->server.data = broker;
-    uv_ip4_addr("127.0.0.1", 0, &address);
-    ck_assert_int_eq(uv_tcp_bind(&broker->server, (struct sockaddr *)&address, 0), 0);
+    ck_assert(endpoint_from_ip(&at, ip, port));
+    ck_assert_int_eq(uv_tcp_bind(&broker->server, &at.any, 0), 0);
     ck_assert_int_eq(uv_listen((uv_stream_t *)&broker->server, 8, on_accept), 0);
-    uv_tcp_getsockname(&broker->server, (struct sockaddr *)&address, &size);
-    broker->port = ntohs(address.sin_port);
+    uv_tcp_getsockname(&broker->server, &at.any, &size);
+    broker->port = ntohs(at.any.sa_family == AF_INET6 ? at.v6.sin6_port : at.v4.sin_port);
 }
 
 void fake_broker_send(struct fake_broker *broker, const unsigned char *bytes, size_t len)
@@ -275,8 +318,21 @@ void fake_broker_drop(struct fake_broker *broker)
     }
 }
 
+void fake_broker_drop_oldest(struct fake_broker *broker)
+{
+    struct peer *oldest = (struct peer *)broker->last;
+    while (oldest->older != NULL) {
+        oldest = oldest->older;
+    }
+    drop(oldest);
+}
+
 void fake_broker_stop(struct fake_broker *broker)
 {
-    fake_broker_drop(broker);
-    uv_close((uv_handle_t *)&broker->server, NULL);
+    while (broker->last != NULL) {
+        fake_broker_drop(broker);
+    }
+    if (!uv_is_closing((uv_handle_t *)&broker->server)) {
+        uv_close((uv_handle_t *)&broker->server, NULL);
+    }
 }
