@@ -3,8 +3,8 @@
 #ifndef TESTS_CERTIFICATE_H
 #define TESTS_CERTIFICATE_H
 
-// Writes a self-signed certificate for "localhost", and its key. The certificate is valid from
-// `from` until `until`, in days from now.
+// Writes a self-signed certificate for "localhost" and ::1, and its key. The certificate is valid
+// from `from` until `until`, in days from now.
 void write_certificate(const char *certificate_path, const char *key_path, int from, int until);
 
 #endif

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tests how the MQTT transport copes with different kinds of brokers: those that close the
 // connection or stay silent, have limits, leave requests unanswered, or evict clients. It also
-// tests host names with several addresses, WebSocket, and each kind of TLS failure.
+// tests host names with several addresses, IPv6, WebSocket, and each kind of TLS failure.
 //
 // Both fixtures prepare the host `a` (host.h) without opening it. The first connects it to `fake`
 // (fake_broker.h), whose responses a test sets. The second connects it to a real mosquitto, which
@@ -31,18 +31,19 @@ static struct host a;
 static struct fake_broker fake;
 
 // --- Name lookups: each prefix "dead." adds an address at which nobody listens -------------------
+// Names with "ip6-" have the address ::1 instead of 127.0.0.1.
 
 static atomic_bool has_dead_address; // every name resolves to a dead address first
 static atomic_int paho_lookups;      // name lookups by Paho's shared threads
 
 static struct addrinfo *add_address(const char *text, const char *service, struct addrinfo *next)
 {
-    struct addrinfo *found = calloc(1, sizeof *found + sizeof(struct sockaddr_in));
-    struct sockaddr_in *address = (struct sockaddr_in *)(found + 1);
-    uv_ip4_addr(text, service != NULL ? (int)strtol(service, NULL, 10) : 0, address);
-    found->ai_family = AF_INET;
-    found->ai_addrlen = sizeof *address;
-    found->ai_addr = (struct sockaddr *)address;
+    struct addrinfo *found = calloc(1, sizeof *found + sizeof(struct endpoint));
+    struct endpoint *address = (struct endpoint *)(found + 1);
+    endpoint_from_ip(address, text, service != NULL ? (int)strtol(service, NULL, 10) : 0);
+    found->ai_family = address->any.sa_family;
+    found->ai_addrlen = address->len;
+    found->ai_addr = &address->any;
     found->ai_next = next;
     return found;
 }
@@ -55,7 +56,11 @@ int getaddrinfo(const char *restrict host, const char *restrict service,
     (void)hints;
     prctl(PR_GET_NAME, thread);
     paho_lookups += contains(thread, "MQTTAsync") && !endpoint_is_ip(host);
-    *found = add_address("127.0.0.1", service, NULL);
+    if (strpbrk(host, "[]") != NULL) {
+        return EAI_NONAME;
+    }
+    bool is_ipv6 = strcmp(host, "::1") == 0 || contains(host, "ip6-");
+    *found = add_address(is_ipv6 ? "::1" : "127.0.0.1", service, NULL);
     for (; strncmp(host, "dead.", 5) == 0; host += 5) {
         *found = add_address("127.0.0.2", service, *found);
     }
@@ -247,6 +252,15 @@ TEST(no_packet_is_larger_than_the_broker_allows)
     ck_assert_uint_le(fake.largest, 256);
     ck_assert_uint_gt(fake.largest, 250);
     ck_assert_int_eq(a.downs, 0);
+}
+
+TEST(size_limit_that_leaves_no_room_for_a_packet_is_reported)
+{
+    set_connack_properties("\x27\0\0\0\x30", 5); // Maximum Packet Size: 48
+    host_open(&a);
+    host_join(&a, "g");
+    RUN_UNTIL(a.ups + a.downs > 0, SOON_MS);
+    ck_assert_msg(contains(a.reason, "size limit of 48 bytes is too small"), "%s", a.reason);
 }
 
 // Each packet that the broker refuses as too large costs the connection, and halves the limit.
@@ -502,7 +516,7 @@ TEST(link_works_over_websocket)
 // `from` until `until`, in days from now. The host trusts the certificate if `is_trusted`.
 static void run_with_tls(int from, int until, bool is_trusted, const char *lines)
 {
-    char certificate[128], key[128], all[512];
+    char certificate[128], key[128], all[1024];
     snprintf(certificate, sizeof certificate, "%s/cert.pem", broker.directory);
     snprintf(key, sizeof key, "%s/key.pem", broker.directory);
     write_certificate(certificate, key, from, until);
@@ -537,6 +551,20 @@ TEST(each_tls_failure_has_its_own_down_reason, .loops = COUNT(faults))
     host_open(&a);
     RUN_UNTIL(a.downs == 1, SOON_MS);
     ck_assert_msg(contains(a.reasons, faults[_i].reason), "%s", a.reasons);
+}
+
+// The system trusts the broker's certificate.
+TEST(ca_file_replaces_the_authorities_of_the_system)
+{
+    char ca[128], key[128];
+    run_with_tls(-1, 1, true, "");
+    snprintf(ca, sizeof ca, "%s/ca.pem", broker.directory);
+    snprintf(key, sizeof key, "%s/ca.key", broker.directory);
+    write_certificate(ca, key, -1, 1);
+    a.config.ca_file = ca;
+    host_open(&a);
+    RUN_UNTIL(a.ups + a.downs > 0, SOON_MS);
+    ck_assert_msg(contains(a.reasons, "TLS: unknown CA"), "%s", a.reasons);
 }
 
 TEST(port_without_tls_is_reported)
@@ -643,6 +671,68 @@ TEST(tls_tries_all_addresses_and_verifies_the_name, .first = 2, .loops = COUNT(s
     host_open(&a);
     RUN_UNTIL(contains(a.reasons, "the certificate is for another name"), 2 * SOON_MS);
     ck_assert_int_eq(a.ups, 0);
+}
+
+// --- IPv6 ----------------------------------------------------------------------------------------
+
+CASE("IPv6");
+
+static const char *lack_of_ipv6(void)
+{
+    struct endpoint loopback;
+    endpoint_from_ip(&loopback, "::1", 0);
+    return endpoint_probe(&loopback) != 0 ? "this host lacks the address ::1" : NULL;
+}
+
+static const char *const ipv6_hosts[] = {"::1", "ip6-localhost", "dead.ip6-localhost"};
+
+TEST(link_reaches_a_broker_on_ipv6, .loops = COUNT(ipv6_hosts), .skip = lack_of_ipv6())
+{
+    uint64_t sent, received;
+    fake_broker_start_at(&fake, &a.loop, "::1", broker.port);
+    a.config.address = ipv6_hosts[_i];
+    come_up();
+    host_say(&a, "g", "beacon");
+    settle();
+    ck_assert_int_eq(a.downs, 0);
+    ck_assert_str_eq(transport_mqtt.other_end(a.transport), "::1");
+    transport_mqtt_info.count_bytes(a.transport, &sent, &received);
+    ck_assert(sent > 0 && received > 0);
+
+    fake_broker_stop(&fake);
+    RUN_UNTIL(contains(a.reasons, "Connection refused"), SOON_MS);
+    fake_broker_start_at(&fake, &a.loop, "::1", broker.port);
+    RUN_UNTIL(a.is_up, SOON_MS);
+    fake_broker_stop(&fake);
+}
+
+TEST(url_names_an_ipv6_address_in_brackets, .skip = lack_of_ipv6())
+{
+    char url[32];
+    struct actor_link *link;
+    struct actor_link_config *config = actor_link_config_new();
+    fake_broker_start_at(&fake, &a.loop, "::1", broker.port);
+    snprintf(url, sizeof url, "mqtt://[::1]:%d", broker.port);
+    ck_assert_int_eq(actor_link_config_set_url(config, url), ACTOR_OK);
+    ck_assert_int_eq(actor_link_new(&link, config), ACTOR_OK);
+    RUN_UNTIL((actor_link_dispatch(link), fake.requests > 0), SOON_MS);
+    fake_broker_stop(&fake);
+    actor_link_free(link);
+    actor_link_config_free(config);
+}
+
+// The certificate names "localhost" and the address ::1.
+TEST(tls_verifies_a_broker_on_ipv6, .loops = COUNT(ipv6_hosts), .skip = lack_of_ipv6())
+{
+    char lines[512];
+    a.config.port = free_port(SOCK_STREAM);
+    snprintf(lines, sizeof lines, "listener %d ::1\ncertfile %s/cert.pem\nkeyfile %s/key.pem\n",
+             a.config.port, broker.directory, broker.directory);
+    run_with_tls(-1, 1, true, lines);
+    a.config.address = ipv6_hosts[_i];
+    host_open(&a);
+    RUN_UNTIL(a.ups + a.downs > 0, SOON_MS);
+    ck_assert_msg(_i == 0 ? a.is_up : contains(a.reason, "is for another name"), "%s", a.reason);
 }
 
 int main(void)
