@@ -11,6 +11,7 @@
 #include "host.h"
 #include "mosquitto.h"
 #include "process.h"
+#include "transports/mqtt/negotiation.h"
 #include "transports/transports.h"
 
 #include <errno.h>
@@ -383,6 +384,65 @@ TEST(node_in_a_crowd_probes_only_a_topic_without_traffic, .loops = 3)
     RUN_UNTIL(b.greetings == crowds[_i].greetings + 1, 2000);
     host_stop(&a);
     host_stop(&b);
+}
+
+// --- Records (rule H4) ---------------------------------------------------------------------------
+
+// The callbacks write a line each into the host's log.
+static void log_record(void *context, const char *kind, const char *text)
+{
+    struct host *host = context;
+    size_t used = strlen(host->logs);
+    snprintf(host->logs + used, sizeof host->logs - used, "%s %s\n", kind, text);
+}
+
+static void on_asked(void *host, const char *name)
+{
+    log_record(host, "asked", name);
+}
+
+static void on_retained(void *host, const char *name)
+{
+    log_record(host, "retained", name);
+}
+
+static void on_own(void *host, const char *about)
+{
+    log_record(host, "own", about != NULL ? about : "cleared");
+}
+
+TEST(host_is_told_of_retained_records_queries_and_its_own_record)
+{
+    static const struct transport_record_ops ops = {on_asked, on_retained, on_own};
+    struct host a, b;
+    mosquitto_run(&broker, "allow_anonymous true\n");
+    start_host(&b, "b");
+    publish(&b, "actor/@/old", "{}", true);
+    open_host(&a, "a");
+    transport_mqtt_watch_records(a.transport, &ops);
+    RUN_UNTIL(a.is_up && a.logs[0] != '\0', SOON_MS);
+    publish(&b, "actor/@/new", "{}", true);
+    publish(&b, "actor/@/", "[\"x\",\"y\\\"z\",\"cut", false);
+    publish(&b, "actor/@/a", "{}", true);
+    publish(&b, "actor/@/a", "", true);
+    RUN_UNTIL(contains(a.logs, "own cleared"), SOON_MS);
+    ck_assert_str_eq(a.logs, "retained old\nasked x\nasked y\"z\nown {}\nown cleared\n");
+    host_stop(&a);
+    host_stop(&b);
+}
+
+// Where a broker refuses an empty will, the will has one byte, and so stays as a retained message.
+TEST(first_reader_clears_a_retained_will)
+{
+    struct host a, b;
+    mosquitto_run(&broker, "allow_anonymous true\n");
+    start_host(&a, "a");
+    publish(&a, "actor/@/dead", MQTT_GONE, true);
+    start_host(&b, "b");
+    RUN_UNTIL(count_lines(&a, "-dead \n") == 2, SOON_MS); // the will, and b's clearing of it
+    host_stop(&b);
+    assert_retained_equals("");
+    host_stop(&a);
 }
 
 // --- Expiry --------------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The MQTT transport reconnects promptly after a broker's crashes, and backs off only from a broker
-// that keeps running and ends its connections.
+// that keeps running and ends its connections. After a refusal, and on a metered link, it waits as
+// long as doc/transports.md says.
 #include "base/os/clock.h"
 #include "fake_broker.h"
 #include "harness/test.h"
@@ -102,4 +103,95 @@ TEST(own_packet_is_filtered_after_leaving_and_joining_again)
     ck_assert_int_eq(a.messages, 0);
     host_stop(&a);
     mosquitto_remove(&broker);
+}
+
+// --- The delays between attempts -----------------------------------------------------------------
+
+enum { BUSY = 0x89, BANNED = 0x8a };
+
+static struct fake_broker fake;
+
+static void set_up_fake(void)
+{
+    prepare();
+    fake_broker_start(&fake, &a.loop);
+    a.config.keepalive_ns = 20 * NS_PER_S;
+}
+
+static void tear_down_fake(void)
+{
+    fake_broker_stop(&fake);
+    host_stop(&a);
+}
+
+// Runs the loop for that long, in large steps. Returns the number of attempts in that time.
+static int count_attempts(int seconds)
+{
+    int before = fake.connections;
+    for (int64_t end_ns = now_ns() + seconds * NS_PER_S; now_ns() < end_ns;) {
+        hosts_turn(250);
+    }
+    return fake.connections - before;
+}
+
+FIXTURE(.set_up = set_up_fake, .tear_down = tear_down_fake, .timeout_s = 180);
+CASE("delays");
+
+static const struct {
+    bool is_metered, is_urgent;
+    unsigned char refusal;
+    int least, most; // attempts in the 30 s after the first 30 s
+} paces[] = {
+    {false, false, BUSY, 4, 8}, {false, false, BANNED, 4, 8}, // about every 5 s
+    {true, false, BUSY, 1, 2},                                // at most the keepalive
+    {true, true, BUSY, 4, 8},   {true, true, BANNED, 0, 2},   // as long as the refusal has lasted
+};
+
+TEST(metered_link_slows_down_until_it_is_told_of_a_change, .loops = sizeof paces / sizeof *paces)
+{
+    fake.connack5[3] = paces[_i].refusal;
+    open_at(fake.port);
+    transport_mqtt_info.set_pace(a.transport, paces[_i].is_metered, paces[_i].is_urgent);
+    count_attempts(30);
+    int attempts = count_attempts(30);
+    ck_assert_msg(attempts >= paces[_i].least && attempts <= paces[_i].most, "%d", attempts);
+
+    int connections = fake.connections;
+    RUN_UNTIL(fake.connections > connections && fake.last == NULL, 90000);
+    count_attempts(1);
+    fake.connack5[3] = 0;
+    transport_mqtt_info.retry(a.transport, true);
+    RUN_UNTIL(a.is_up, RETURN_MS);
+}
+
+// A lease may outlast the connection by 23 s.
+TEST(link_with_hold_retries_a_busy_broker_quickly_after_a_loss, .loops = 2)
+{
+    static const struct actor_transport_option hold[] = {{"hold", "yes"}, {NULL, NULL}};
+    bool holds = _i;
+    if (holds) {
+        a.config.options = hold;
+    }
+    open_at(fake.port);
+    RUN_UNTIL(a.is_up, SOON_MS);
+    fake.connack5[3] = BUSY;
+    fake_broker_drop(&fake);
+    count_attempts(13);
+    ck_assert_int_eq(count_attempts(9) > 3, holds);
+    count_attempts(3);
+    ck_assert_int_le(count_attempts(9), 3);
+}
+
+// The broker gives the reason, and ends each connection at once, except one that lasts a minute.
+TEST(lasting_connection_ends_the_backoff)
+{
+    static const unsigned char quota_exceeded[] = {0xe0, 2, 0x97, 0};
+    open_at(fake.port);
+    for (int ups = 1; ups <= 5; ups++) {
+        RUN_UNTIL(a.ups == ups, 2 * SOON_MS);
+        count_attempts(ups == 5 ? 60 : 0);
+        fake_broker_send(&fake, quota_exceeded, sizeof quota_exceeded);
+    }
+    ck_assert(contains(a.logs, "Likely cause: a limit of the broker is reached (Quota exceeded)"));
+    RUN_UNTIL(a.ups == 6, RETURN_MS);
 }

@@ -17,7 +17,8 @@ enum {
     REFUSED_VERSION = 0x84,
     UNAVAILABLE = 0x88,
     TOO_LARGE = 0x95,
-    REFUSED_RETAINED = 0x9a
+    REFUSED_RETAINED = 0x9a,
+    REFUSED_QOS = 0x9b
 };
 
 static const int64_t minute_ns = INT64_C(60000000000), prompt_ns = 1000000000;
@@ -230,4 +231,33 @@ TEST(refusal_of_mqtt_5_after_an_outage_is_logged)
     mqtt_negotiation_refused(&negotiation, REFUSED_VERSION);
     mqtt_negotiation_accepted(&negotiation, prompt_ns, text, sizeof text);
     ck_assert_str_eq(text, "the broker supports MQTT 3.1.1 but not MQTT 5");
+}
+
+CASE("wills");
+
+TEST(will_gives_up_only_what_the_broker_has_refused, .loops = 2)
+{
+    bool refuses_retained = _i;
+    int code = refuses_retained ? REFUSED_RETAINED : REFUSED_QOS;
+    ck_assert_ptr_nonnull(mqtt_negotiation_refused(&negotiation, code));
+    ck_assert_int_eq(negotiation.connect_params.retains, !refuses_retained);
+    ck_assert_int_eq(negotiation.connect_params.qos, refuses_retained);
+    ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_EMPTY);
+}
+
+// During an outage behind a proxy, the attempt that happens to succeed may be one without a will.
+// In the first run, the broker has never accepted a will.
+TEST(will_that_has_worked_is_restored_after_an_outage, .loops = 2)
+{
+    bool has_worked = _i;
+    if (has_worked) {
+        ck_assert(!mqtt_negotiation_restore_will(&negotiation));
+        accept_promptly();
+    }
+    for (int i = 0; negotiation.connect_params.will != MQTT_WILL_NONE; i++) {
+        ck_assert_int_lt(i, 10);
+        mqtt_negotiation_refused(&negotiation, UNANSWERED);
+    }
+    ck_assert_int_eq(mqtt_negotiation_restore_will(&negotiation), has_worked);
+    ck_assert_int_eq(negotiation.connect_params.will != MQTT_WILL_NONE, has_worked);
 }
