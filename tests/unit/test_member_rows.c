@@ -7,7 +7,9 @@
 #include "presence/members/member_register.h"
 #include "presence/members/member_row.h"
 
+#include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { AGENTS = 3, NAMES = 8, TELLS_MAX = 64, TELL_BYTES = 300, TICKS_PER_GAP = 32 };
 enum { TIMEOUT_GAPS = 10, HOUR_GAPS = 3600 };
@@ -221,6 +223,24 @@ TEST(expiry_does_not_hide_an_orderly_end_or_a_removal, .loops = 2)
     }
 }
 
+static const struct {
+    int64_t expired_serial, seen_ms; // those of the expiry
+    enum name_reason reason;
+} expiries[] = {{1, 6000, NAME_LEFT}, {1, 6001, NAME_EXPIRED}, {5000, 5000, NAME_EXPIRED}};
+
+TEST(orderly_end_does_not_explain_a_later_absence, .loops = sizeof expiries / sizeof *expiries)
+{
+    const struct register_row rows[] = {
+        {.serial = 5000, .since_ms = 5000, .state = NAME_OFFLINE, .reason = NAME_LEFT},
+        {9000, expiries[_i].expired_serial, .seen_ms = expiries[_i].seen_ms, .state = NAME_OFFLINE,
+         .reason = NAME_EXPIRED}};
+    for (int own = 0; own < 2; own++) {
+        const struct register_row row = member_row_merge(&rows[own], &rows[!own], GAP_NS);
+        ck_assert_int_eq(row.reason, expiries[_i].reason);
+        ck_assert_int_eq(row.serial > rows[1].serial, row.reason == NAME_LEFT);
+    }
+}
+
 CASE("T1: farewell");
 
 TEST(farewell_corrects_the_reason_of_an_agent_that_has_missed_it, .loops = 2)
@@ -285,6 +305,28 @@ TEST(later_event_wins_and_an_overlap_raises_a_doubt, .loops = 2)
     ck_assert_int_eq(one.topic.is_doubted, _i == 1);
     // A clock that is behind still makes a later event.
     ck_assert_int_gt(topic_next_ms(&one.topic, 1), 210);
+}
+
+static const struct {
+    struct event_claim one, other, merged;
+} claims[] = {
+    {{.id = 1, 10}, {.id = 2, 9}, {.id = 2, 9}},
+    {{.id = 1, 10, .sent_ms = 11}, {.id = 2, 12}, {.id = 1, 10, .sent_ms = 11}},
+    {{.id = 1, 10, .sent_ms = 12}, {.id = 2, 9, .sent_ms = 11}, {.id = 2, 9, .sent_ms = 11}},
+    {{.id = 1, 10}, {.id = 1, 9, .sent_ms = 11}, {.id = 1, 10, .sent_ms = 11}},
+};
+
+TEST(published_claim_wins_and_then_the_higher_id, .loops = sizeof claims / sizeof *claims)
+{
+    const struct register_row rows[] = {{.topic.claim = claims[_i].one},
+                                        {.topic.claim = claims[_i].other}};
+    const struct event_claim merged = claims[_i].merged;
+    for (int own = 0; own < 2; own++) {
+        const struct topic_end topic = member_row_merge(&rows[own], &rows[!own], GAP_NS).topic;
+        ck_assert(topic.claim.id == merged.id && topic.claim.made_ms == merged.made_ms);
+        ck_assert_int_eq(topic.claim.sent_ms, merged.sent_ms);
+        ck_assert_int_gt(topic_next_ms(&topic, 1), MAX(merged.made_ms, merged.sent_ms));
+    }
 }
 
 // --- T4 and T7: ranks ----------------------------------------------------------------------------
@@ -418,6 +460,70 @@ TEST(malformed_row_is_refused)
     ck_assert(!member_row_decode(bytes, len, &read));
     wire.row.since_ms = REGISTER_TIME_MAX_MS;
     ck_assert(!member_row_decode(bytes, member_row_encode(&wire, bytes), &read));
+}
+
+static const struct {
+    struct register_row row;
+    bool is_valid;
+} limits[] = {
+    {{.serial = 1, .state = NAME_FORGOTTEN, .reason = NAME_UNHEALTHY}, true},
+    {{.serial = 0, .state = NAME_ONLINE}, false},
+    {{.serial = 1, .state = NAME_UNKNOWN}, false},
+    {{.serial = 1, .state = NAME_FORGOTTEN + 1}, false},
+    {{.serial = 1, .state = NAME_OFFLINE, .reason = NAME_UNHEALTHY + 1}, false},
+    {{.serial = REGISTER_TIME_MAX_MS, .state = NAME_ONLINE}, false},
+    {{.serial = 1, .state = NAME_ONLINE, .topic.claim = {.id = 1, .sent_ms = -1}}, false},
+    {{.serial = 1, .state = NAME_ONLINE, .absences = {{1, .reason = NAME_UNHEALTHY + 1}}}, true},
+    {{.serial = 1, .state = NAME_ONLINE, .absences = {{1, .missing_ms = -1}, {.left_ms = 1}}},
+     true},
+};
+
+TEST(bad_number_costs_the_row_or_its_absences, .loops = sizeof limits / sizeof *limits)
+{
+    struct wire_row wire = {.name = "x", .row = limits[_i].row}, read = {.name = ""};
+    uint8_t bytes[WIRE_ROW_MAX_BYTES];
+    const size_t len = member_row_encode(&wire, bytes);
+    ck_assert_int_eq(member_row_decode(bytes, len, &read), limits[_i].is_valid);
+    ck_assert(read.row.absences[0].left_ms == 0 && read.row.absences[1].left_ms == 0);
+}
+
+CASE("T6: format");
+
+// Agents of different releases exchange rows, so these bytes of release 0.12.0 must stay valid.
+static const struct {
+    struct wire_row wire;
+    const char *hex;
+} vectors[] = {
+    {{"x", {EPOCH_MS, .state = NAME_ONLINE, .reason = NAME_NEW}, .is_confirmed = true},
+     "01780100020000000080fec49eac340080fec49eac3480fec49eac3480fec49eac3480fec49eac34"},
+    {{"pump-07",
+      {EPOCH_MS, EPOCH_MS - 9000, .since_ms = EPOCH_MS - 1, .seen_ms = EPOCH_MS + 128, .for_s = 127,
+       .state = NAME_OFFLINE, .reason = NAME_LOST, .traits = 0x703, .is_actord = true,
+       .absences = {{EPOCH_MS - 2, .reason = NAME_LOST, .is_open = true},
+                    {EPOCH_MS - 9900, EPOCH_MS - 9000, 900, .reason = NAME_LEFT}},
+       .topic = {EPOCH_MS + 1, EPOCH_MS + 2, 128, .is_join = true, .is_doubted = true,
+                 .claim = {UINT64_MAX - 1, EPOCH_MS + 3, EPOCH_MS + 4, .is_join = true}}},
+      .age_s = 16384,
+      .is_claim_fresh = true},
+     "0770756d702d30370303fd03830e7f808001800180fec49eac34d849ff03800101020304"
+     "feffffffffffffffff0107fe03000004d44ed8498407"},
+};
+
+TEST(row_keeps_its_format, .loops = sizeof vectors / sizeof *vectors)
+{
+    struct wire_row wire = vectors[_i].wire;
+    // The second pass shows that decoding has lost nothing.
+    for (int pass = 0; pass < 2; pass++) {
+        uint8_t bytes[WIRE_ROW_MAX_BYTES];
+        char hex[2 * WIRE_ROW_MAX_BYTES + 1] = "";
+        const size_t len = member_row_encode(&wire, bytes);
+        for (size_t i = 0; i < len; i++) {
+            snprintf(hex + 2 * i, 3, "%02x", bytes[i]);
+        }
+        ck_assert_str_eq(hex, vectors[_i].hex);
+        memset(&wire, 0, sizeof wire);
+        ck_assert(member_row_decode(bytes, len, &wire));
+    }
 }
 
 // --- T8: interruptions ---------------------------------------------------------------------------
