@@ -1,0 +1,971 @@
+// SPDX-License-Identifier: MIT
+// The rules of doc/protocol/presence.md for the register of one agent, "m", which runs only at the
+// deadlines that it returns. The tests play the engine, the broker and the other agents; "x" is the
+// member under test. test_member_rows.c has several real agents.
+
+#include "base/util/time_units.h"
+#include "harness/test.h"
+#include "presence/members/member_register.h"
+#include "presence/members/member_row.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define ROWS(table) ((int)(sizeof(table) / sizeof *(table)))
+#define EPOCH_MS INT64_C(1798581600000)
+
+// Times are in milliseconds.
+enum { GAP = 1000, TIMEOUT = 10 * GAP, LEAVE_AFTER = 20 * GAP, NEVER = -1 };
+enum { NAMES = 32, TELL_BYTES = 300, PUBLISHER = TRAIT_ROWS | TRAIT_TOPIC };
+
+// The format of a message.
+enum { FLAGS_AT = 7, HEADER_BYTES = 8, DIGEST_BYTES = 64, HAS_MORE = 1 };
+enum { ROW, REQUEST, RESPONSE, ITEM_TYPES };
+
+static struct member_register agent;
+static struct member_facts *const facts = &agent.facts;
+
+static struct {
+    struct register_entry memory[NAMES + 2];
+    int64_t now_ns, due_ns, polled_ns;
+    int64_t back_by_ns; // the end of the sleep of "x"
+    bool holds_acks;    // the broker acknowledges no request
+} world;
+
+struct events {
+    int count;
+    char text[128]; // such as "+x:new -x:lost "
+    struct change last;
+};
+
+// What the agent has done since clear().
+static struct {
+    struct events emitted, published;
+    int requests, messages, items[ITEM_TYPES], rows_of_x;
+    struct member_tell message; // each of these three is the last one
+    struct wire_row row_of_x;
+    uint8_t digest[DIGEST_BYTES];
+} seen;
+
+// --- Effects -------------------------------------------------------------------------------------
+
+static void note(struct events *events, const struct change *change)
+{
+    const size_t len = strlen(events->text);
+    snprintf(events->text + len, sizeof events->text - len, "%c%.8s:%s ",
+             change->is_join ? '+' : '-', change->member, name_reason_text(change->reason));
+    events->last = *change;
+    events->count++;
+}
+
+static void emit(void *context, const struct change *change)
+{
+    (void)context;
+    note(&seen.emitted, change);
+}
+
+static void publish(void *context, const struct change *change)
+{
+    (void)context;
+    note(&seen.published, change);
+}
+
+static void request_ack(void *context)
+{
+    (void)context;
+    seen.requests++;
+}
+
+static void tell(void *context, const uint8_t *message, size_t len)
+{
+    (void)context;
+    ck_assert(len >= HEADER_BYTES && len <= TELL_BYTES && memcmp(message, "rows:", 5) == 0);
+    seen.messages++;
+    seen.message.len = len;
+    memcpy(seen.message.bytes, message, len);
+
+    for (const uint8_t *item = message + HEADER_BYTES; item < message + len; item += 2 + item[1]) {
+        struct wire_row wire;
+        ck_assert(item[0] < ITEM_TYPES && item + 2 + item[1] <= message + len);
+        ck_assert(item[0] == ROW ? member_row_decode(item + 2, item[1], &wire)
+                                 : item[1] == DIGEST_BYTES);
+        seen.items[item[0]]++;
+        if (item[0] != ROW) {
+            memcpy(seen.digest, item + 2, DIGEST_BYTES);
+        } else if (strcmp(wire.name, "x") == 0) {
+            seen.rows_of_x++;
+            seen.row_of_x = wire;
+        }
+    }
+}
+
+static void drop(void *context, struct register_entry *entry)
+{
+    (void)context;
+    (void)entry;
+}
+
+static void clear(void)
+{
+    memset(&seen, 0, sizeof seen);
+}
+
+// --- Time and the engine -------------------------------------------------------------------------
+
+static int64_t now_ms(void)
+{
+    return EPOCH_MS + world.now_ns / NS_PER_MS;
+}
+
+static void step(struct member_input input)
+{
+    facts->now = (struct register_time){world.now_ns, now_ms()};
+    if (!world.holds_acks) {
+        facts->acked_request_ns = world.now_ns;
+    }
+    world.due_ns = member_register_step(&agent, &input);
+}
+
+static void poll_engine(void)
+{
+    world.polled_ns = world.now_ns;
+    FOR_ENTRIES (entry, &agent.names) {
+        const bool is_x = strcmp(entry->name, "x") == 0;
+        if (entry->observed.is_present) {
+            step((struct member_input){MEMBER_INPUT_STATUS, entry->name, .heard_ns = world.now_ns,
+                                       .back_by_ns = is_x ? world.back_by_ns : 0});
+        }
+    }
+}
+
+// Runs for at most `limit`, and returns the time after which the counter has changed, or NEVER.
+static int run_until(const int *counter, int limit)
+{
+    const int64_t start_ns = world.now_ns, end_ns = start_ns + limit * NS_PER_MS;
+    const int before = *counter;
+    while (*counter == before && world.due_ns <= end_ns) {
+        world.now_ns = MAX(world.now_ns, world.due_ns);
+        if (world.now_ns >= world.polled_ns + facts->gap_ns) {
+            poll_engine();
+        }
+        step((struct member_input){.type = MEMBER_INPUT_TIMER});
+        if (world.due_ns <= world.now_ns) {
+            ck_abort_msg("the agent spins");
+        }
+    }
+    if (*counter != before) {
+        return (int)((world.now_ns - start_ns) / NS_PER_MS);
+    }
+    world.now_ns = end_ns;
+    return NEVER;
+}
+
+static int wait_for(const int *counter)
+{
+    return run_until(counter, 10 * TIMEOUT);
+}
+
+static void run(int time)
+{
+    run_until(&(int){0}, time);
+}
+
+static bool is_join(enum name_reason reason)
+{
+    return reason == NAME_NEW || reason == NAME_RETURNED;
+}
+
+static void see(const char *name, enum name_reason reason)
+{
+    step((struct member_input){is_join(reason) ? MEMBER_INPUT_JOIN : MEMBER_INPUT_LEAVE, name,
+                               .reason = reason});
+}
+
+static void set_link(bool is_up)
+{
+    facts->is_linked = facts->is_connected = is_up;
+    step((struct member_input){.type = MEMBER_INPUT_OUTAGE});
+}
+
+static void reconnect_after(int outage)
+{
+    set_link(false);
+    run(outage);
+    set_link(true);
+}
+
+static struct register_entry *entry_of(const char *name)
+{
+    struct register_entry *entry = register_find(&agent.names, name);
+    ck_assert_ptr_nonnull(entry);
+    return entry;
+}
+
+static void set_up(void)
+{
+    static const struct register_ops register_ops = {.drop = drop};
+    static const struct member_register_ops ops = {emit, request_ack, tell, publish};
+    memset(&world, 0, sizeof world);
+    world.now_ns = NS_PER_MINUTE;
+    clear();
+    agent = (struct member_register){.ops = &ops};
+    *facts = (struct member_facts){.gap_ns = GAP * NS_PER_MS,
+                                   .self = "m",
+                                   .members = 1,
+                                   .tell_max = TELL_BYTES,
+                                   .is_linked = true,
+                                   .is_ordered = true,
+                                   .is_stored = true,
+                                   .has_topic = true,
+                                   .is_connected = true,
+                                   .is_acked = true,
+                                   .timeout_ns = TIMEOUT * NS_PER_MS,
+                                   .forget_ns = REGISTER_NEVER};
+    ck_assert(register_size(NAMES) <= sizeof world.memory);
+    register_init(&agent.names, world.memory, NAMES, 0, &register_ops, NULL);
+}
+
+// Lets "m" and "x" join, and runs until all is quiet, at no round time.
+static void settle(void)
+{
+    see("m", NAME_NEW);
+    see("x", NAME_NEW);
+    run(2 * TIMEOUT + 123);
+    clear();
+}
+
+// --- The other agents ----------------------------------------------------------------------------
+
+static void receive(const char *sender, unsigned traits, int flags, int type, const uint8_t *bytes,
+                    size_t len)
+{
+    uint8_t message[TELL_BYTES] = {'r',
+                                   'o',
+                                   'w',
+                                   's',
+                                   ':',
+                                   (uint8_t)(traits >> 8),
+                                   (uint8_t)traits,
+                                   (uint8_t)flags,
+                                   (uint8_t)type,
+                                   (uint8_t)len};
+    memcpy(message + HEADER_BYTES + 2, bytes, len);
+    step((struct member_input){MEMBER_INPUT_TELL, sender, .message = message,
+                               .len = HEADER_BYTES + 2 + len});
+}
+
+static void receive_row(struct wire_row wire)
+{
+    uint8_t bytes[WIRE_ROW_MAX_BYTES];
+    receive("z", TRAIT_ROWS, 0, ROW, bytes, member_row_encode(&wire, bytes));
+}
+
+// Returns the row of another agent that has just observed a change.
+static struct wire_row changed(const char *name, enum name_reason reason)
+{
+    const struct register_entry *entry = register_find(&agent.names, name);
+    struct wire_row wire = {.is_confirmed = true};
+    snprintf(wire.name, sizeof wire.name, "%s", name);
+    if (entry != NULL) {
+        wire.row = entry->row;
+    }
+    wire.row.expired_serial = is_join(reason) ? 0 : wire.row.serial;
+    wire.row.serial = wire.row.since_ms = wire.row.seen_ms = now_ms();
+    wire.row.state = is_join(reason) ? NAME_ONLINE : NAME_OFFLINE;
+    wire.row.reason = reason;
+    return wire;
+}
+
+// Returns that row after the broker has acknowledged the event.
+static struct wire_row published(const char *name, enum name_reason reason)
+{
+    struct wire_row wire = changed(name, reason);
+    wire.row.topic = (struct topic_end){now_ms(), now_ms(), wire.row.topic.count + 1,
+                                        .is_join = is_join(reason)};
+    return wire;
+}
+
+// Adds an agent whose join is on the topic.
+static void add_agent(const char *name, unsigned traits)
+{
+    struct wire_row wire = published(name, NAME_NEW);
+    wire.row.traits = (uint16_t)traits;
+    see(name, NAME_NEW);
+    receive_row(wire);
+    run(GAP);
+    clear();
+}
+
+static void restore(struct wire_row wire)
+{
+    register_restore(&agent.names, wire.name, &wire.row,
+                     (struct register_time){world.now_ns, now_ms()});
+    member_register_resume(&agent);
+}
+
+FIXTURE(.set_up = set_up, .timeout_s = TEST_NO_TIMEOUT);
+
+// --- R1 to R3: when a member leaves --------------------------------------------------------------
+
+CASE("R1: interruptions");
+
+TEST(pause_of_over_four_gaps_is_an_interruption, .loops = 2)
+{
+    settle();
+    see("x", NAME_LOST);
+    world.now_ns += 4 * facts->gap_ns + _i;
+    ck_assert_int_eq(wait_for(&seen.emitted.count), _i * TIMEOUT);
+}
+
+TEST(unheard_member_leaves_at_once_with_the_reason_of_another_agent, .loops = 2)
+{
+    facts->has_topic = _i;
+    restore(published("x", NAME_NEW));
+    see("m", NAME_NEW);
+    run(GAP);
+    receive_row(published("x", NAME_LEFT));
+    ck_assert_int_eq(wait_for(&seen.emitted.count), 0);
+    ck_assert_str_eq(seen.emitted.text, "-x:left ");
+    run(3 * TIMEOUT);
+    ck_assert_ptr_null(strstr(seen.published.text, "x:"));
+}
+
+TEST(lasting_presence_record_keeps_only_a_name_that_has_never_joined, .loops = 2)
+{
+    if (_i == 1) {
+        restore(published("x", NAME_NEW));
+    }
+    see("m", NAME_NEW);
+    for (int i = 0; i < 3 * TIMEOUT / GAP; i++) {
+        step((struct member_input){MEMBER_INPUT_PRESENCE_RECORD, .name = "x"});
+        run(GAP);
+    }
+    ck_assert_int_eq(seen.emitted.count, _i);
+    run(TIMEOUT);
+    ck_assert_str_eq(seen.emitted.text, "-x:expired ");
+}
+
+CASE("R2: acknowledgement");
+
+static const struct {
+    enum name_reason reason;
+    int leave_after, absence;
+    const char *events;
+} returns[] = {
+    {NAME_LEFT, 0, 0, "-x:left +x:returned "},
+    {NAME_LOST, 0, 0, "-x:lost +x:returned "},
+    {NAME_EXPIRED, 0, GAP, ""},
+    {NAME_LEFT, LEAVE_AFTER, LEAVE_AFTER - 1, ""},
+    {NAME_LOST, LEAVE_AFTER, LEAVE_AFTER - 1, ""},
+    {NAME_LEFT, LEAVE_AFTER, LEAVE_AFTER, "-x:left +x:returned "},
+    {NAME_LOST, LEAVE_AFTER, LEAVE_AFTER, "-x:lost +x:returned "},
+};
+
+TEST(return_confirms_a_will_that_is_due_but_no_silence, .loops = ROWS(returns))
+{
+    facts->leave_after_ns = returns[_i].leave_after * NS_PER_MS;
+    settle();
+    world.holds_acks = true;
+    see("x", returns[_i].reason);
+    run(returns[_i].absence);
+    see("x", NAME_RETURNED);
+    world.holds_acks = false;
+    run(2 * LEAVE_AFTER);
+    ck_assert_str_eq(seen.emitted.text, returns[_i].events);
+    ck_assert_str_eq(seen.published.text, returns[_i].events);
+}
+
+// --- R6 to R18: the rows of one agent ------------------------------------------------------------
+
+CASE("R6: states");
+
+TEST(each_change_outdates_the_state_topic_and_the_list)
+{
+    static const enum name_state states[] = {NAME_ASLEEP, NAME_ONLINE, NAME_OFFLINE, NAME_ONLINE};
+    settle();
+    const struct register_entry *x = entry_of("x");
+    const int64_t serial = x->row.serial;
+    for (int i = 0; i < ROWS(states); i++) {
+        run(GAP);
+        register_clear_pending(&agent.names, x, PENDING_STATE);
+        agent.is_list_outdated = false;
+        run(TIMEOUT);
+        ck_assert(!agent.is_list_outdated && !register_is_pending(&agent.names, x, PENDING_STATE));
+
+        world.back_by_ns = i == 0 ? world.now_ns + NS_PER_MINUTE - NS_PER_MS : 0;
+        poll_engine();
+        if (i >= 2) {
+            see("x", i == 2 ? NAME_LEFT : NAME_RETURNED);
+            run(0);
+        }
+        ck_assert(agent.is_list_outdated && register_is_pending(&agent.names, x, PENDING_STATE));
+        ck_assert(x->row.state == states[i] && x->row.since_ms == now_ms());
+        ck_assert_int_eq(x->row.for_s, i == 0 ? 60 : 0);
+        // Sleeping and waking are no events, and keep the serial (T1).
+        ck_assert_int_eq(x->row.serial == serial, i < 2);
+    }
+    ck_assert_str_eq(seen.published.text, "-x:left +x:returned ");
+}
+
+TEST(state_topic_waits_for_its_event)
+{
+    settle();
+    see("x", NAME_LEFT);
+    run(0);
+    member_register_hold_states(&agent);
+    ck_assert(!register_is_pending(&agent.names, entry_of("x"), PENDING_STATE));
+    run(GAP);
+    ck_assert(register_is_pending(&agent.names, entry_of("x"), PENDING_STATE));
+}
+
+CASE("R9: forgetting");
+
+TEST(offline_name_becomes_a_tombstone_after_the_time_forget)
+{
+    facts->forget_ns = NS_PER_MINUTE;
+    settle();
+    see("x", NAME_LOST);
+    run(60 * GAP - 1);
+    const struct register_row row = entry_of("x")->row;
+    ck_assert_int_eq(row.state, NAME_OFFLINE);
+    run(4 * GAP);
+    ck_assert(entry_of("x")->row.state == NAME_FORGOTTEN &&
+              entry_of("x")->row.serial == row.serial);
+    ck_assert_str_eq(agent.names.dropped.last, "x");
+
+    facts->forget_ns = 0;
+    see("y", NAME_NEW);
+    see("y", NAME_LEFT);
+    run(4 * GAP);
+    ck_assert_ptr_null(register_find(&agent.names, "y"));
+}
+
+TEST(only_an_offline_name_is_forgotten_and_the_others_learn_it_at_once, .loops = 2)
+{
+    settle();
+    if (_i == 1) {
+        see("x", NAME_LEFT);
+    }
+    step((struct member_input){MEMBER_INPUT_FORGET, .name = "x"});
+    ck_assert_int_eq(entry_of("x")->row.state, _i == 1 ? NAME_FORGOTTEN : NAME_ONLINE);
+    ck_assert_int_eq(seen.rows_of_x, _i);
+    run(2 * TIMEOUT);
+    ck_assert_int_eq(entry_of("x")->row.state, _i == 1 ? NAME_FORGOTTEN : NAME_ONLINE);
+}
+
+TEST(member_that_turns_out_to_be_a_station_vanishes_without_an_event)
+{
+    settle();
+    see("x", NAME_LEFT);
+    agent.is_list_outdated = false;
+    step((struct member_input){MEMBER_INPUT_STATION, .name = "x"});
+    run(TIMEOUT);
+    ck_assert(register_find(&agent.names, "x") == NULL && agent.is_list_outdated);
+    ck_assert(seen.published.count == 0 && !member_register_has_unpublished(&agent));
+}
+
+TEST(full_register_drops_an_offline_name_only_for_one_that_it_observes)
+{
+    settle();
+    for (int i = 2; i < NAMES; i++) {
+        see((char[]){'n', (char)('A' + i), '\0'}, NAME_NEW);
+    }
+    ck_assert(!agent.has_overflowed);
+    see("y", NAME_NEW);
+    ck_assert(agent.has_overflowed && seen.emitted.count == NAMES - 2);
+
+    see("x", NAME_LEFT);
+    run(TIMEOUT);
+    receive_row(published("y", NAME_NEW));
+    ck_assert_ptr_null(register_find(&agent.names, "y"));
+    see("y", NAME_NEW);
+    ck_assert(register_find(&agent.names, "y") != NULL && !register_find(&agent.names, "x"));
+}
+
+CASE("R14: stuck");
+
+TEST(refused_event_is_repeated_with_its_identifier_until_the_broker_takes_it)
+{
+    settle();
+    facts->has_failed = true;
+    see("x", NAME_LOST);
+    run(PACE_STUCK_S * 1000 - 1);
+    const uint64_t id = seen.published.last.id;
+    ck_assert(!member_register_is_stuck(&agent, world.now_ns));
+    run(3 * TIMEOUT);
+    ck_assert(member_register_is_stuck(&agent, world.now_ns));
+    ck_assert_int_eq(seen.message.bytes[FLAGS_AT - 1], PUBLISHER | TRAIT_FAILING);
+    ck_assert_int_lt(seen.published.count, 40); // the pauses grow
+
+    facts->has_failed = false;
+    run(TIMEOUT);
+    ck_assert(seen.published.last.id == id && id % 2 == 0);
+    ck_assert(!member_register_is_stuck(&agent, world.now_ns));
+    ck_assert(!member_register_has_unpublished(&agent));
+    ck_assert_int_eq(seen.message.bytes[FLAGS_AT - 1], PUBLISHER);
+}
+
+CASE("R18: absences");
+
+static const struct {
+    int outage, after; // the time between the leave and the return is the sum of both
+    int64_t missing_ms;
+} absences[] = {{0, 7 * GAP, 7 * GAP}, {GAP, TIMEOUT - 1, 0}, {GAP, TIMEOUT, GAP + TIMEOUT}};
+
+TEST(return_has_no_time_within_a_timeout_after_an_interruption, .loops = ROWS(absences))
+{
+    settle();
+    const int64_t left_ms = now_ms();
+    see("x", NAME_LOST);
+    run(0);
+    if (absences[_i].outage != 0) {
+        reconnect_after(absences[_i].outage);
+    }
+    run(absences[_i].after);
+    see("x", NAME_RETURNED);
+    run(GAP);
+    const struct absence absence = seen.row_of_x.row.absences[0];
+    ck_assert(absence.left_ms == left_ms && absence.reason == NAME_LOST && !absence.is_open);
+    ck_assert_int_eq(absence.missing_ms, absences[_i].missing_ms);
+}
+
+TEST(leave_and_return_between_two_timers_keep_their_reasons_and_times)
+{
+    settle();
+    see("x", NAME_LEFT);
+    world.now_ns += 5 * NS_PER_MS;
+    const int64_t joined_ms = now_ms();
+    see("x", NAME_RETURNED);
+    see("x", NAME_LOST);
+    run_until(&seen.published.count, GAP);
+    run_until(&seen.published.count, GAP);
+    ck_assert_str_eq(seen.published.text, "-x:left +x:returned ");
+    ck_assert_int_eq(seen.published.last.time.ms, joined_ms);
+    ck_assert_int_eq(entry_of("x")->row.absences[1].missing_ms, 5);
+}
+
+CASE("T2: old files");
+
+TEST(row_of_release_0_7_stands_for_its_last_event, .loops = 2)
+{
+    restore((struct wire_row){"x", .row = {.serial = 3,
+                                           .since_ms = EPOCH_MS,
+                                           .event_ms = EPOCH_MS,
+                                           .state = NAME_ONLINE,
+                                           .is_doubted = _i}});
+    const struct register_row row = entry_of("x")->row;
+    ck_assert(row.serial == EPOCH_MS && row.topic.count == 1 && row.topic.acked_ms == EPOCH_MS);
+    ck_assert(row.event_ms == 0 && !row.is_doubted);
+    see("x", NAME_NEW);
+    see("m", NAME_NEW);
+    run(3 * TIMEOUT);
+    ck_assert_str_eq(seen.published.text, _i == 1 ? "+x:new +m:new " : "+m:new ");
+}
+
+// --- T1: the state -------------------------------------------------------------------------------
+
+CASE("T1: state");
+
+static const struct {
+    enum name_reason reason;
+    int heard_after; // from the other agent's leave to when this one last heard the member
+    enum name_state state;
+} disputes[] = {{NAME_EXPIRED, GAP, NAME_OFFLINE},
+                {NAME_EXPIRED, GAP + 1, NAME_ONLINE},
+                {NAME_LOST, GAP + 1, NAME_ONLINE},
+                {NAME_LEFT, GAP + 1, NAME_OFFLINE}};
+
+TEST(leave_yields_to_an_agent_that_has_heard_the_member_since, .loops = ROWS(disputes))
+{
+    settle();
+    struct wire_row wire = changed("x", disputes[_i].reason);
+    wire.row.absences[0] = (struct absence){now_ms(), .reason = wire.row.reason, .is_open = true};
+    run(disputes[_i].heard_after);
+    poll_engine();
+    receive_row(wire);
+    run(0);
+    const struct register_row row = entry_of("x")->row;
+    ck_assert_int_eq(row.state, disputes[_i].state);
+    if (row.state == NAME_ONLINE) {
+        ck_assert(seen.row_of_x.row.serial > wire.row.serial && row.absences[0].left_ms == 0);
+    }
+}
+
+TEST(late_left_corrects_the_reason_but_not_that_of_a_later_absence, .loops = 2)
+{
+    settle();
+    see("x", NAME_EXPIRED);
+    run(GAP);
+    see("x", NAME_LEFT);
+    if (_i == 1) {
+        run(GAP + 1);
+        receive_row(published("x", NAME_LOST));
+    }
+    run(3 * TIMEOUT);
+    const struct register_row row = _i == 1 ? entry_of("x")->row : seen.row_of_x.row;
+    ck_assert_int_eq(row.reason, _i == 1 ? NAME_LOST : NAME_LEFT);
+    ck_assert_int_eq(row.absences[0].reason, row.reason);
+    ck_assert_str_eq(seen.published.text, "-x:expired ");
+}
+
+TEST(row_of_another_agent_does_not_hide_a_sleep)
+{
+    settle();
+    world.back_by_ns = world.now_ns + 10 * NS_PER_MINUTE;
+    reconnect_after(GAP);
+    run(2 * GAP);
+    receive_row(changed("x", NAME_RETURNED));
+    run(0);
+    ck_assert_int_eq(entry_of("x")->row.state, NAME_ASLEEP);
+}
+
+TEST(failure_of_a_stored_member_counts_for_the_verdict, .first = NAME_LEFT, .loops = 3)
+{
+    restore(published("x", NAME_NEW));
+    run(GAP);
+    receive_row(published("x", (enum name_reason)_i));
+    receive_row(published("y", (enum name_reason)_i));
+    ck_assert_int_eq(entry_of("x")->row.is_silent, _i != NAME_LEFT);
+    ck_assert(!entry_of("y")->row.is_silent);
+}
+
+// --- T4, T5 and T7: who publishes, and when ------------------------------------------------------
+
+CASE("T4: waits");
+
+static const struct {
+    const char *agents; // one for each letter
+    unsigned traits;
+    int members, wait;
+} ranks[] = {
+    {"n", PUBLISHER, 2, 0},
+    {"a", TRAIT_ROWS, 2, 0},
+    {"a", PUBLISHER | TRAIT_FAILING, 2, 0},
+    {"an", PUBLISHER, 31, 2 * GAP},
+    {"a", PUBLISHER, 32, 4 * GAP},
+    {"abc", PUBLISHER, 4, 6 * GAP},
+    {"abcde", PUBLISHER, 6, 6 * GAP + GAP / 2},
+};
+
+TEST(agent_waits_for_those_before_it_and_publishes_a_gap_after_its_claim, .loops = ROWS(ranks))
+{
+    settle();
+    facts->members = ranks[_i].members;
+    for (const char *name = ranks[_i].agents; *name != '\0'; name++) {
+        add_agent((char[]){*name, '\0'}, ranks[_i].traits);
+    }
+    const int64_t left_ms = now_ms();
+    see("x", NAME_LOST);
+    ck_assert_int_eq(wait_for(&seen.rows_of_x), ranks[_i].wait);
+    ck_assert(seen.row_of_x.row.topic.claim.id != 0 && seen.row_of_x.row.since_ms == left_ms);
+    if (ranks[_i].wait != 0) {
+        ck_assert_int_eq(seen.requests, 1);
+        ck_assert_int_eq(wait_for(&seen.published.count), GAP * (1 + ranks[_i].members / 32));
+    }
+    ck_assert_str_eq(seen.published.text, "-x:lost ");
+    ck_assert_int_eq(seen.published.last.time.ms, left_ms);
+    ck_assert(seen.published.last.id == seen.row_of_x.row.topic.claim.id);
+}
+
+TEST(wait_begins_again_when_another_agent_makes_progress, .loops = 2)
+{
+    facts->has_topic = _i;
+    see("y", NAME_NEW);
+    settle();
+    add_agent("a", PUBLISHER);
+    see("y", NAME_LOST);
+    run(0);
+    if (facts->has_topic) {
+        receive_row(changed("y", NAME_LOST)); // the progress is then only the event
+    }
+    see("x", NAME_LOST);
+    run(GAP);
+    struct wire_row wire = published("y", NAME_LOST);
+    wire.row.serial = facts->has_topic ? entry_of("y")->row.serial : wire.row.serial;
+    receive_row(wire);
+    ck_assert_int_eq(wait_for(&seen.rows_of_x), 2 * GAP);
+}
+
+TEST(first_agent_catches_up_for_three_gaps_or_while_more_rows_follow, .loops = 2)
+{
+    settle();
+    reconnect_after(GAP);
+    see("x", NAME_LEFT);
+    run(3 * GAP - 1);
+    ck_assert(!member_register_is_writer(&agent, TRAIT_TOPIC));
+    receive("z", TRAIT_ROWS, _i * HAS_MORE, ITEM_TYPES, seen.digest, 0);
+    ck_assert_int_eq(wait_for(&seen.published.count), _i == 1 ? GAP : 1);
+    ck_assert(member_register_is_writer(&agent, TRAIT_TOPIC));
+}
+
+CASE("T5: changes");
+
+TEST(oldest_changes_are_dropped_when_there_are_too_many, .loops = 2)
+{
+    settle();
+    for (int i = 0; i < OBSERVED_CHANGES_MAX + _i; i++) {
+        see("x", i % 2 == 0 ? NAME_LEFT : NAME_RETURNED);
+    }
+    ck_assert_int_eq(agent.has_overflowed, _i);
+    run(OBSERVED_CHANGES_MAX * GAP);
+    // The join that follows the dropped leave needs no event.
+    ck_assert_int_eq(seen.published.count, OBSERVED_CHANGES_MAX - _i);
+    ck_assert_int_eq(seen.published.last.is_join, _i == 0);
+}
+
+TEST(events_that_arrive_together_cover_one_change_each)
+{
+    settle();
+    add_agent("a", PUBLISHER);
+    see("x", NAME_LEFT);
+    see("x", NAME_RETURNED);
+    receive_row(published("x", NAME_LEFT));
+    world.now_ns += NS_PER_MS;
+    receive_row(published("x", NAME_RETURNED));
+    ck_assert_int_eq(wait_for(&seen.published.count), NEVER);
+}
+
+TEST(false_join_is_corrected_after_a_timeout)
+{
+    settle();
+    see("x", NAME_LEFT);
+    run(GAP);
+    clear();
+    receive_row(published("x", NAME_RETURNED));
+    ck_assert_int_eq(run_until(&seen.published.count, TIMEOUT - 1), NEVER);
+    run(4 * GAP);
+    ck_assert_str_eq(seen.published.text, "-x:expired ");
+}
+
+TEST(member_from_a_row_gets_a_grace_period_and_a_mere_sender_no_event)
+{
+    settle();
+    receive_row(published("y", NAME_NEW));
+    ck_assert_int_ge(wait_for(&seen.published.count), TIMEOUT);
+    ck_assert_str_eq(seen.published.text, "-y:expired ");
+    ck_assert_ptr_null(register_find(&agent.names, "z"));
+}
+
+CASE("T7: claims");
+
+TEST(member_that_returns_during_the_claim_of_its_leave_gets_a_join_next)
+{
+    facts->leave_after_ns = LEAVE_AFTER * NS_PER_MS;
+    settle();
+    see("x", NAME_LOST);
+    struct wire_row wire = {"x", .row = entry_of("x")->row};
+    wire.row.topic.claim = (struct event_claim){.id = 42, .made_ms = now_ms()};
+    receive_row(wire);
+    see("x", NAME_RETURNED);
+    run(GAP);
+    ck_assert_str_eq(seen.published.text, "-x:expired +x:returned ");
+}
+
+TEST(completed_claim_has_the_identifier_reason_and_time_of_the_claimant, .loops = 2)
+{
+    settle();
+    const int64_t left_ms = now_ms();
+    struct wire_row wire = changed("x", _i == 0 ? NAME_DEAF : NAME_RETURNED);
+    wire.row.absences[0] = (struct absence){left_ms, .reason = NAME_DEAF, .is_open = _i == 0};
+    wire.row.topic.claim = (struct event_claim){.id = 42, .made_ms = left_ms};
+    if (_i == 1) {
+        reconnect_after(GAP);
+        wire.row.since_ms = now_ms();
+    }
+    run(1);
+    receive_row(wire);
+    ck_assert_int_eq(wait_for(&seen.published.count), _i * (3 * GAP - 1));
+    ck_assert_str_eq(seen.published.text, "-x:deaf ");
+    ck_assert(seen.published.last.id == 42 && seen.published.last.time.ms == left_ms);
+}
+
+static const struct {
+    const char *peer; // a publishing agent
+    int leave_after;
+    bool has_peer_left, sleeps, is_unordered, is_disconnected;
+    const char *events;
+} stops[] = {
+    {.events = "+y:new -m:left "},
+    {.leave_after = LEAVE_AFTER, .is_unordered = true, .events = "+y:new -m:left "},
+    {.sleeps = true, .events = "+y:new "},
+    {.is_disconnected = true, .events = ""},
+    {"n", .events = "+y:new -m:left "},
+    {"a", .events = "-m:left "},
+    {"a", .has_peer_left = true, .events = "-a:left +y:new -m:left "},
+    {"n", .leave_after = LEAVE_AFTER, .events = "+y:new "},
+    {"n", .is_unordered = true, .events = ""},
+};
+
+TEST(stopping_agent_publishes_what_no_other_can, .loops = ROWS(stops))
+{
+    facts->leave_after_ns = stops[_i].leave_after * NS_PER_MS;
+    facts->is_ordered = !stops[_i].is_unordered;
+    settle();
+    if (stops[_i].peer != NULL) {
+        add_agent(stops[_i].peer, PUBLISHER);
+    }
+    if (stops[_i].has_peer_left) {
+        see(stops[_i].peer, NAME_LEFT);
+    }
+    facts->is_connected = !stops[_i].is_disconnected;
+    see("y", NAME_NEW);
+    step((struct member_input){MEMBER_INPUT_STOP,
+                               .back_by_ns = stops[_i].sleeps ? world.now_ns + NS_PER_MINUTE : 0});
+    ck_assert_str_eq(seen.published.text, stops[_i].events);
+    ck_assert_int_eq(entry_of("y")->row.state, NAME_ONLINE);
+    ck_assert_int_eq(entry_of("m")->row.state == NAME_ASLEEP, stops[_i].sleeps);
+}
+
+TEST(agent_whose_events_are_refused_does_not_take_its_leave_for_published)
+{
+    settle();
+    facts->has_failed = true;
+    see("x", NAME_LEFT);
+    run(0);
+    wait_for(&seen.messages); // its traits say that it has failed
+    facts->has_failed = false;
+    step((struct member_input){.type = MEMBER_INPUT_STOP});
+    ck_assert(topic_ends_with(&entry_of("m")->row.topic, true));
+}
+
+TEST(last_agent_publishes_each_change_of_a_member_at_its_stop, .loops = 2)
+{
+    settle();
+    see("x", NAME_LEFT);
+    if (_i == 1) {
+        run(0); // the leave is in an open batch, which the broker has acknowledged
+    }
+    see("x", NAME_RETURNED);
+    step((struct member_input){.type = MEMBER_INPUT_STOP});
+    ck_assert_str_eq(seen.published.text, "-x:left +x:returned -m:left ");
+    ck_assert(seen.row_of_x.row.topic.claim.is_join && seen.row_of_x.row.topic.count == 2);
+    ck_assert(topic_ends_with(&entry_of("m")->row.topic, false));
+}
+
+// --- T6: the exchange ----------------------------------------------------------------------------
+
+CASE("T6: exchange");
+
+TEST(row_that_loses_gets_the_winner_unless_another_agent_sends_it, .loops = 4)
+{
+    settle();
+    if (_i > 0) {
+        add_agent("a", PUBLISHER);
+    }
+    const struct wire_row winner = {"x", .row = entry_of("x")->row};
+    struct wire_row loser = winner;
+    loser.row.serial--;
+    receive_row(loser);
+    if (_i == 2) {
+        receive_row(winner);
+    } else if (_i == 3) {
+        run(GAP / 2);
+        receive("a", PUBLISHER, HAS_MORE, ITEM_TYPES, seen.digest, 0);
+    }
+    ck_assert_int_eq(wait_for(&seen.rows_of_x), ((int[]){0, 3 * GAP / 4, NEVER, 3 * GAP / 4})[_i]);
+}
+
+TEST(digests_begin_half_a_gap_after_an_interruption_and_become_rare, .loops = 2)
+{
+    facts->is_ordered = _i;
+    settle();
+    reconnect_after(GAP);
+    ck_assert_int_eq(wait_for(&seen.items[REQUEST]), GAP / 2);
+    for (int interval = GAP; interval <= 8 * GAP; interval *= 2) {
+        ck_assert_int_eq(wait_for(&seen.items[REQUEST]), facts->is_ordered ? NEVER : interval);
+    }
+
+    add_agent("n", PUBLISHER);
+    see("n", NAME_LEFT);
+    see("n", NAME_RETURNED);
+    ck_assert_int_eq(wait_for(&seen.items[REQUEST]), 2 * GAP);
+}
+
+// A group may mix releases, so the digest of release 0.12.0 must stay valid.
+TEST(digest_keeps_its_format)
+{
+    const uint8_t digest[DIGEST_BYTES] = {[60] = 0x6a, 0x18, 0x71, 0xed};
+    restore(published("pump-07", NAME_NEW));
+    wait_for(&seen.items[REQUEST]);
+    ck_assert_mem_eq(seen.digest, digest, DIGEST_BYTES);
+}
+
+TEST(agent_corrects_a_row_that_has_its_traits_wrong, .loops = 3)
+{
+    static const uint16_t traits[] = {PUBLISHER, TRAIT_ROWS, 0};
+    settle();
+    struct wire_row wire = {"m", .row = entry_of("m")->row};
+    wire.row.traits = traits[_i];
+    receive_row(wire);
+    ck_assert_int_eq(entry_of("m")->row.traits, PUBLISHER);
+    run(TIMEOUT);
+    ck_assert_int_eq(seen.messages, traits[_i] != PUBLISHER);
+}
+
+TEST(unknown_and_truncated_items_are_ignored)
+{
+    enum { AT = HEADER_BYTES + 3 };
+    uint8_t message[TELL_BYTES] = {'r',        'o', 'w',        's', ':', 0,
+                                   TRAIT_ROWS, 0,   ITEM_TYPES, 1,   0,   ROW};
+    const struct wire_row wire = published("y", NAME_NEW);
+    message[AT + 1] = (uint8_t)member_row_encode(&wire, message + AT + 2);
+    const size_t whole = AT + 2U + message[AT + 1];
+    settle();
+    for (size_t len = 0; len <= whole; len++) {
+        step((struct member_input){MEMBER_INPUT_TELL, "z", .message = message, .len = len});
+        ck_assert_int_eq(register_find(&agent.names, "z") != NULL, len >= HEADER_BYTES);
+        ck_assert_int_eq(register_find(&agent.names, "y") != NULL, len == whole);
+    }
+    receive("z", TRAIT_ROWS, 0, REQUEST, seen.digest, DIGEST_BYTES - 1);
+    receive("z", TRAIT_ROWS, 0, ITEM_TYPES, seen.digest, DIGEST_BYTES);
+    ck_assert_int_eq(run_until(&seen.messages, GAP), NEVER);
+}
+
+// --- T8: confirmation ----------------------------------------------------------------------------
+
+CASE("T8: confirmation");
+
+TEST(row_just_after_a_stall_confirms_nothing_on_a_lossy_transport, .loops = 3)
+{
+    facts->is_ordered = _i == 2;
+    settle();
+    world.now_ns += TIMEOUT * NS_PER_MS;
+    run(_i == 1 ? GAP / 8 : GAP / 8 - 1);
+    receive_row((struct wire_row){"x", entry_of("x")->row, .is_confirmed = true});
+    ck_assert_int_eq(entry_of("x")->member.is_confirmed, _i != 0);
+}
+
+TEST(agent_that_starts_and_misses_the_other_publisher_repeats_its_join, .loops = 2)
+{
+    struct wire_row other = published("n", NAME_LEFT);
+    other.row.traits = _i == 1 ? PUBLISHER : TRAIT_ROWS;
+    restore(other);
+    restore(published("m", NAME_NEW));
+    see("m", NAME_NEW);
+    run(3 * TIMEOUT);
+    ck_assert_str_eq(seen.published.text, _i == 1 ? "+m:new " : "");
+}
+
+TEST(only_publisher_without_files_doubts_its_own_join_on_a_lossy_transport, .loops = 3)
+{
+    struct wire_row other = published("n", NAME_NEW);
+    other.row.traits = _i == 1 ? PUBLISHER : TRAIT_ROWS;
+    facts->is_ordered = _i == 2;
+    receive_row(other);
+    receive_row(published("m", NAME_NEW));
+    ck_assert_int_eq(entry_of("m")->row.topic.is_doubted, _i == 0);
+    ck_assert(!entry_of("n")->row.topic.is_doubted);
+}
+
+TEST(agent_without_a_topic_doubts_the_join_of_the_last_publisher_that_stops, .loops = 3)
+{
+    facts->has_topic = false;
+    settle();
+    add_agent("a", PUBLISHER);
+    add_agent("b", _i == 1 ? PUBLISHER : TRAIT_ROWS);
+    see("a", _i == 2 ? NAME_LOST : NAME_LEFT);
+    run(TIMEOUT);
+    ck_assert_int_eq(entry_of("a")->row.state, NAME_OFFLINE);
+    ck_assert_int_eq(entry_of("a")->row.topic.is_doubted, _i == 0);
+}
