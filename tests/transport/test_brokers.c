@@ -306,19 +306,47 @@ TEST(broker_without_qos_1_gets_no_qos_1_publish)
     come_up();
     host_say(&a, "g", "beacon");
     settle();
+    int64_t published_ns = now_ns();
+    ck_assert_int_eq(host_publish(&a, "actor/g/event", "{}", false), 0);
+    RUN_UNTIL(a.proved_ns >= published_ns, SOON_MS); // by a request that follows the event
     ck_assert_int_eq(fake.qos1, 0);
     hosts_run_for(2500);
     ck_assert_int_eq(a.downs, 0);
 }
 
+// The first connection ends with a publish in flight, which must not count against the second.
 TEST(burst_is_acknowledged_with_a_receive_maximum_of_1)
 {
     set_connack_properties("\x21\0\x01", 3); // Receive Maximum: 1
     come_up();
+    settle();
+    fake.is_mute_pub = true;
+    fake.published = 0;
+    host_say(&a, "g", "unacknowledged");
+    host_say(&a, "g", "waiting");
+    hosts_run_for(500);
+    ck_assert(a.downs == 0 && fake.published == 1);
+
+    fake.is_mute_pub = false;
+    fake_broker_drop(&fake);
+    RUN_UNTIL(a.ups == 2, SOON_MS);
     for (int i = 0; i < 20; i++) {
         host_say(&a, "g", "beacon");
     }
     settle();
+}
+
+TEST(traffic_of_a_lost_connection_stays_counted)
+{
+    static const char packet[4000];
+    uint64_t sent, received;
+    come_up();
+    ck_assert_int_eq(host_send(&a, "g", packet, sizeof packet), 0);
+    settle();
+    fake_broker_drop(&fake);
+    RUN_UNTIL(a.ups == 2, SOON_MS);
+    transport_mqtt_info.count_bytes(a.transport, &sent, &received);
+    ck_assert(sent > sizeof packet && received > sizeof packet); // the packet and its echo
 }
 
 TEST(the_host_learns_of_the_brokers_keepalive)

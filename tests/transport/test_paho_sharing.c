@@ -298,6 +298,29 @@ TEST(tunnel_serves_only_its_own_process)
     close(ends[1]);
 }
 
+// The broker has sent all that its socket holds, and has closed, before the client connects.
+TEST(tunnel_relays_a_flood_and_then_its_end)
+{
+    static const char request[] = "CONNECT broker:1883 HTTP/1.1\r\n\r\n";
+    static char flood[1024 * 1024];
+    int ends[2];
+    ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+    setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &(int){sizeof flood}, sizeof(int));
+    ssize_t sent = send(ends[1], flood, sizeof flood, 0);
+    close(ends[1]);
+    struct mqtt_tunnel *tunnel = mqtt_tunnel_open(ends[0]);
+    const struct mqtt_address *address = mqtt_tunnel_address(tunnel);
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    ck_assert_int_ge(fd, 0);
+    ck_assert_int_eq(connect(fd, (const struct sockaddr *)&address->socket, address->len), 0);
+    ck_assert_int_gt(recv(fd, flood, sizeof flood, 0), 0); // the response comes first
+    ck_assert_int_gt(send(fd, request, strlen(request), 0), 0);
+    ck_assert_int_eq(recv(fd, flood, sizeof flood, MSG_WAITALL), sent);
+    ck_assert_int_eq(recv(fd, flood, sizeof flood, 0), 0);
+    mqtt_tunnel_close(tunnel);
+    close(fd);
+}
+
 int main(void)
 {
     skip_without("mosquitto");
