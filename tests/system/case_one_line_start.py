@@ -15,7 +15,7 @@ from world import DEFAULTS
 
 PREFER = ("--prefer", "9")
 
-# A line that takes a living member for silent waits a lease, and starts its command after 12 s.
+# The seconds from a line's connection to its command. One that takes a living member for silent needs 12 s.
 PROMPTLY = 9
 AFTER_A_LEASE = 15
 
@@ -53,7 +53,9 @@ class Row:
     starts: dict  # the second at which each line starts
     winners: str  # the lines that may get the job; "-" is the member `leader`
     preferred: str = ""
-    latency: float = 0  # between each starting line and the broker
+    # The distance of the other starting lines from the broker. A distant node connects up to some seconds late, at
+    # random (J1), and a preferred one is awaited only if it connects before the first claim (L2). So that one is near.
+    latency: float = 0
     hold: bool = False
 
 
@@ -86,6 +88,10 @@ def start_member(job, kind, options):
     return line
 
 
+def connected(line):
+    return next(at for at, text in line.stamped if "link is up" in text)
+
+
 def play(world, row):
     job = Job(world)
     options = ["--hold"] if row.hold else []
@@ -108,14 +114,16 @@ def play(world, row):
     began, lines = now(), {"-": leader}
     for name, second in row.starts.items():
         wait_until(began + second)
-        preference = PREFER if name == row.preferred else ()
-        lines[name] = job.start("--name", name, *options, *preference, url=proxy.url)
+        if name == row.preferred:
+            lines[name] = job.start("--name", name, *options, *PREFER)
+        else:
+            lines[name] = job.start("--name", name, *options, url=proxy.url)
     wait_until(began + 30)
 
     job.check_alone()
     running = [name for name, line in lines.items() if line.is_running()]
     check(len(running) == 1 and running[0] in row.winners, f"the command runs on {running}")
-    waits = [round(at - began, 1) for at, _ in job.starts(began)]
+    waits = [round(at - connected(line), 1) for at, line in job.starts(began)]
     check(len(waits) == (0 if row.winners == "-" else 1), f"the command has started after {waits} s")
     check(all(wait < (AFTER_A_LEASE if row.hold else PROMPTLY) for wait in waits), f"the start took {waits} s")
     mistaken = [name for name, line in lines.items() if line.said("a silent node")]
