@@ -297,7 +297,8 @@ struct name_register {
         // An entry whose state topic is pending since a refusal, or NULL.
         const struct register_entry *refused;
         int64_t refused_ns;
-    } states; // for state_topics.c
+        bool is_refused_again; // its repeat has been refused too
+    } states;                  // for state_topics.c
     struct {
         uint32_t count; // the caller resets this count
         char last[REGISTER_NAME_BYTES];

@@ -85,6 +85,9 @@ void state_topics_refuse(struct name_register *names, struct register_entry *ent
     if (names->states.refused == NULL) {
         names->states.refused = entry;
         names->states.refused_ns = now_ns;
+        names->states.is_refused_again = false;
+    } else if (names->states.refused == entry) {
+        names->states.is_refused_again = true;
     }
 }
 
@@ -136,9 +139,10 @@ void state_topics_write(struct name_register *names, int64_t now_ns)
 void state_topics_write_last(struct name_register *names, int64_t now_ns)
 {
     const struct pace *pace = &names->states.pace;
+    const int size = pace_size(pace, BATCH_MAX);
     if (names->is_writer && now_ns >= pace->next_ns) {
-        write_some(names, PENDING_STATE, pace_size(pace, BATCH_MAX), now_ns);
-        write_some(names, PENDING_STATE_REPEAT, pace_size(pace, BATCH_MAX), now_ns);
+        write_some(names, PENDING_STATE, size, now_ns);
+        write_some(names, PENDING_STATE_REPEAT, MIN(size, WRITES_MAX), now_ns);
     }
 }
 
@@ -158,8 +162,9 @@ void state_topics_hand_over(struct name_register *names)
 
 bool state_topics_are_stuck(const struct name_register *names, int64_t now_ns)
 {
-    // The broker may refuse one name's topic, and accept all others.
-    if (names->states.refused != NULL &&
+    // The broker may refuse one name's topic, and accept all others. A single refusal does not show
+    // that, because the repeat may wait long behind the changes of a large fleet.
+    if (names->states.refused != NULL && names->states.is_refused_again &&
         now_ns - names->states.refused_ns >= PACE_STUCK_S * NS_PER_S) {
         return true;
     }

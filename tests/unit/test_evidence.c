@@ -669,6 +669,30 @@ TEST(stopping_writer_does_not_wait_for_the_limit)
     ck_assert_int_eq(agent.states - before, 60);
 }
 
+CASE("R14: stuck states");
+
+// The repeat of a refused state waits behind all changes, which here take more than 10 s.
+TEST(state_is_stuck_only_after_a_second_refusal)
+{
+    struct name_register *names = open_crowd();
+    struct register_entry *refused = register_find(names, "s0");
+    count_states(4000);
+    state_topics_refuse(names, refused, agent.now_ns);
+    for (int second = 0; second < 11; second++) {
+        FOR_ENTRIES (entry, names) {
+            if (entry != refused) {
+                register_mark_pending(names, entry, PENDING_STATE);
+            }
+        }
+        write_states_for_a_second(names);
+    }
+    ck_assert(register_is_pending(names, refused, PENDING_STATE_REPEAT));
+    ck_assert(!state_topics_are_stuck(names, agent.now_ns));
+
+    state_topics_refuse(names, refused, agent.now_ns);
+    ck_assert(state_topics_are_stuck(names, agent.now_ns));
+}
+
 CASE("R13: stuck events");
 
 TEST(refused_events_stop_neither_rows_nor_states)
