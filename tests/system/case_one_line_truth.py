@@ -100,6 +100,20 @@ def line_without_its_program_is_no_standby(world: World) -> None:
     check(job.await_start(after=moved)[1] is standby, "the job has not moved")
 
 
+@case(seconds=60, timing=DEFAULTS, slack=0.02)
+def line_finds_its_program_while_it_is_drained(world: World) -> None:
+    """A host whose program was installed while it was out of the group does not announce the old defect."""
+    job, leader, standby, program = start_deployed_pair(world)
+    program.unlink()
+    await_check(world, leader, 1, "its program cannot be started: No such file", 40)
+    check(ctl(standby, "disable", "--drain").returncode == 0, standby.log)
+    install_worker(job, program)
+    wait_until(now() + 1.5)
+    check(ctl(standby, "enable").returncode == 0, standby.log)
+    wait_until(now() + 5)
+    check(ctl(leader, "move").returncode == 0, leader.log)
+
+
 @case(seconds=70, timing=DEFAULTS, slack=0.02)
 def line_ignores_a_short_absence_of_its_program(world: World) -> None:
     """Deployments that remove the program for 4 s change no verdict, at whatever time the line looks."""

@@ -131,6 +131,7 @@ static void end_look(void *data)
 
     struct agent_group *group = agent_next_group(watch->agent, NULL);
     if (group == NULL) {
+        watch->agent->program_defect = NULL; // the verdict of the next group decides again
         return;
     }
 
