@@ -151,6 +151,7 @@ OPTIONAL = {
     "leave": {"station", "tags", "initial"},
     "steady": {"notice"},
     "renew": {"reason"},
+    "verdict": {"mode", "proved"},
 }
 ABSENT_IF_STRICT = {"ends"}
 
@@ -183,6 +184,7 @@ RULES: tuple[tuple[str, str, Callable[[Fields], object]], ...] = (
     ("link-down transport-down strict-failed", "reason is not empty", lambda e: e["reason"]),
     ("lock", "token is positive", lambda e: e["token"] > 0),
     ("lost", "count is positive", lambda e: e["count"] > 0),
+    ("verdict", "mode and proved come together", lambda e: ("mode" in e) == ("proved" in e)),
     ("verdict", "state and summary are not empty", lambda e: e["state"] and e["summary"]),
 )
 
