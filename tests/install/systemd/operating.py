@@ -12,7 +12,7 @@ from processes import ROOT
 from services import ADDRESS, Pair
 from tutorial import await_full_redundancy, type_blocks
 
-PREVIOUS = "0.11.0"
+PREVIOUS = "0.12.0"
 OUTAGE_MAX_S = 3
 NGINX_LOG = """[Service]
 ExecStartPre=/bin/sh -c 'echo start %H >>/shared/nginx.log'
