@@ -1,0 +1,466 @@
+// SPDX-License-Identifier: MIT
+// Tests what the library adds to the election engine: metadata, encryption, redundant transports,
+// the witness, and warnings. Up to three whole nodes with the default times share a bus in memory,
+// which has the topics of an MQTT broker. The clock and the random numbers are simulated.
+#include "asyncactor/presence.h"
+#include "asyncactor/voting.h"
+#include "base/util/hash.h"
+#include "harness/test.h"
+#include "lib/link/link.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/random.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#define RECORDS "actor/@/"
+#define APPEND(text, ...) snprintf((text) + strlen(text), TEXT_MAX - strlen(text), __VA_ARGS__)
+#define ASSERT_COUNT(text, part, n) ck_assert_msg(count(text, part) == (n), "%.3000s", text)
+
+enum { NODES = 3, WITNESS = 2, QUEUE_MAX = 64, TEXT_MAX = 1 << 16 };
+enum { BROKER, DATAGRAMS, SEALED, REDUNDANT, KINDS };
+
+// A node's connection to the bus 0 or 1, or to the witness.
+struct actor_transport {
+    uv_idle_t closing; // must come first
+    struct actor_transport_config config;
+    int bus, error; // `error`: the result of each send
+    bool is_up;
+    char record[2048];
+};
+
+static struct host {
+    struct actor_link_config *link_config;
+    struct actor_config *config;
+    struct actor_link *link;
+    struct actor *actor;
+    struct actor_transport ports[WITNESS + 1];
+    char events[TEXT_MAX], warnings[TEXT_MAX]; // a line for each
+} nodes[NODES], *const a = nodes, *const b = nodes + 1, *const c = nodes + 2;
+
+static struct packet {
+    struct actor_transport *from;
+    int64_t sent_ns;
+    size_t len;
+    char channel[32], bytes[MESSAGE_MAX_BYTES + 1];
+} queue[QUEUE_MAX];
+
+static size_t queued;
+static char requests[TEXT_MAX]; // for metadata, on a topic or in a packet that is not encrypted
+static const char *lost_text;   // the bus loses each packet that contains this text
+static int64_t now_ns;
+static uint64_t seed;
+static int key_fd;
+
+// --- Replacements of libc's functions, for the library too ---------------------------------------
+
+int clock_gettime(clockid_t clock, struct timespec *now)
+{
+    now_ns += 1000; // successive readings must differ
+    now->tv_sec = (time_t)(now_ns / NS_PER_S) + (clock == CLOCK_REALTIME ? 1800000000 : 0);
+    now->tv_nsec = (long)(now_ns % NS_PER_S);
+    return 0;
+}
+
+// run_for() makes this descriptor readable. The kernel refuses to set a time on it.
+int timerfd_create(int clock, int flags)
+{
+    (void)clock, (void)flags;
+    return eventfd(0, EFD_NONBLOCK);
+}
+
+ssize_t getrandom(void *buffer, size_t len, unsigned flags)
+{
+    (void)flags;
+    for (size_t i = 0; i < len; i++) {
+        ((uint8_t *)buffer)[i] = (uint8_t)hash_mix(++seed);
+    }
+    return (ssize_t)len;
+}
+
+// --- The bus -------------------------------------------------------------------------------------
+
+#define HOST(port, call, ...) (port)->config.host_ops->call((port)->config.host, __VA_ARGS__)
+
+static int port_open(struct actor_transport **port, const struct actor_transport_config *config,
+                     char *why, size_t why_size)
+{
+    (void)why, (void)why_size;
+    int bus = config->host_ops->message == NULL ? WITNESS : config->port - 1;
+    *port = &nodes[config->name[0] - 'a'].ports[bus];
+    **port = (struct actor_transport){.config = *config, .bus = bus};
+    return 0;
+}
+
+static int port_send(struct actor_transport *port, const char *to, const void *bytes, size_t len)
+{
+    if (port->error == 0 && port->is_up) {
+        struct packet *packet = &queue[queued++];
+        ck_assert_uint_lt(queued, QUEUE_MAX);
+        *packet = (struct packet){.from = port, .sent_ns = clock_boottime_ns(), .len = len};
+        snprintf(packet->channel, sizeof packet->channel, "%s", to);
+        memcpy(packet->bytes, bytes, len);
+    }
+    return port->error;
+}
+
+static int port_publish(struct actor_transport *port, const char *topic, const void *bytes,
+                        size_t len, bool retain)
+{
+    (void)retain;
+    return port_send(port, topic, bytes, len);
+}
+
+static int port_announce(struct actor_transport *port, const char *about)
+{
+    char topic[32];
+    snprintf(topic, sizeof topic, RECORDS "%s", port->config.name);
+    memmove(port->record, about, strlen(about) + 1);
+    return port_send(port, topic, about, strlen(about));
+}
+
+static void port_prove(struct actor_transport *port)
+{
+    port_send(port, "", "", 0);
+}
+
+static int port_join(struct actor_transport *port, const char *group)
+{
+    (void)group;
+    if (port->bus == WITNESS) {
+        queue[queued++] = (struct packet){.from = port, .channel = "connect"};
+    }
+    return 0;
+}
+
+static void port_leave(struct actor_transport *port, const char *group)
+{
+    (void)group;
+    port->is_up &= port->bus != WITNESS;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    const struct actor_transport_config *config = &((struct actor_transport *)handle)->config;
+    config->host_ops->closed(config->host);
+}
+
+static void port_close(struct actor_transport *port, bool orderly)
+{
+    (void)orderly;
+    port->is_up = false;
+    uv_idle_init(port->config.loop, &port->closing);
+    uv_close((uv_handle_t *)&port->closing, on_closed);
+}
+
+static const char *const schemes[] = {"bus", NULL};
+static struct actor_transport_ops ops = {.schemes = schemes,
+                                         .echoes = true,
+                                         .open = port_open,
+                                         .join = port_join,
+                                         .leave = port_leave,
+                                         .send = port_send,
+                                         .prove = port_prove,
+                                         .close = port_close};
+
+// The linker's --wrap makes the bus a built-in transport, since only those can be a witness.
+// NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+const struct actor_transport_info *__wrap_actor_transport_describe(const char *url);
+const struct actor_transport_info *__wrap_actor_transport_describe(const char *url)
+{
+    static const struct actor_transport_info info = {.ops = &ops, .witness = &ops};
+    (void)url;
+    return &info;
+}
+
+static void set_state(struct actor_transport *port, bool is_up)
+{
+    port->is_up = is_up;
+    if (is_up) {
+        port->config.host_ops->up(port->config.host);
+    } else {
+        HOST(port, down, "no cable");
+    }
+}
+
+static void deliver_to(struct actor_transport *to, const struct packet *packet)
+{
+    if (strcmp(packet->channel, "connect") == 0) {
+        set_state(to, false); // all voters have one client identifier
+    } else if (strcmp(packet->channel, RECORDS) == 0) {
+        if (strchr(packet->bytes, to->config.name[0]) != NULL) {
+            port_announce(to, to->record);
+        }
+    } else if (strncmp(packet->channel, RECORDS, strlen(RECORDS)) == 0) {
+        const char *name = packet->channel + strlen(RECORDS);
+        HOST(to, peer, NULL, &(struct actor_transport_peer){name, 0, true, packet->bytes});
+    } else if (packet->len > 0) {
+        HOST(to, message, packet->channel, packet->bytes, packet->len);
+    }
+}
+
+static void deliver(const struct packet *packet)
+{
+    struct actor_transport *from = packet->from;
+    const char *request = memmem(packet->bytes, packet->len, "about?", strlen("about?"));
+    if (request != NULL || strcmp(packet->channel, RECORDS) == 0) {
+        APPEND(requests, "%s\n", request != NULL ? request : packet->bytes);
+    }
+
+    bool is_lost = lost_text && memmem(packet->bytes, packet->len, lost_text, strlen(lost_text));
+    for (struct host *node = nodes; node < nodes + NODES && !is_lost; node++) {
+        if (node->ports[from->bus].is_up) {
+            deliver_to(&node->ports[from->bus], packet);
+        }
+    }
+    if (strcmp(packet->channel, "connect") == 0) {
+        set_state(from, true);
+    } else if (ops.proves && from->is_up) {
+        HOST(from, proof, packet->sent_ns);
+    }
+}
+
+// Packets take no time. The timers of libuv have a resolution of 100 ms here.
+static void run_for(double seconds)
+{
+    const int64_t end_ns = now_ns + (int64_t)(seconds * NS_PER_S);
+    while (now_ns < end_ns) {
+        int64_t next_ns = now_ns + 100 * NS_PER_MS;
+        for (struct host *node = nodes; node < nodes + NODES; node++) {
+            if (node->link != NULL && node->link->timer.at_ns <= now_ns) {
+                eventfd_write(node->link->timer.fd, 1);
+            }
+            actor_link_dispatch(node->link);
+        }
+        for (size_t i = 0; i < queued; i++) {
+            deliver(&queue[i]);
+        }
+        queued = 0;
+        for (struct host *node = nodes; node < nodes + NODES; node++) {
+            next_ns = node->link != NULL ? MIN(next_ns, node->link->timer.at_ns) : next_ns;
+        }
+        now_ns = MAX(now_ns, next_ns);
+    }
+}
+
+// --- The nodes -----------------------------------------------------------------------------------
+
+static void on_event(void *context, struct actor *actor, const struct actor_event *event)
+{
+    struct host *node = context;
+    const char *who = event->member != NULL ? event->member : event->url;
+    (void)actor;
+    APPEND(node->events, "%s %s %s%s%s\n", actor_event_name(event->type), who != NULL ? who : "-",
+           event->reason != NULL ? event->reason : "-", event->again ? " again" : "",
+           event->is_tentative ? " tentative" : "");
+}
+
+static void on_log(void *context, enum actor_log_level level, const char *line)
+{
+    (void)level;
+    APPEND(((struct host *)context)->warnings, "%s\n", line);
+}
+
+static int count(const char *text, const char *part)
+{
+    const char *found = strstr(text, part);
+    return found != NULL ? 1 + count(found + 1, part) : 0;
+}
+
+static void set_up(void)
+{
+    now_ns = 1000 * NS_PER_S;
+    seed = queued = 0;
+    lost_text = NULL;
+    requests[0] = '\0';
+    key_fd = memfd_create("key", 0);
+    dprintf(key_fd, "%064d\n", 1);
+    for (struct host *node = nodes; node < nodes + NODES; node++) {
+        *node = (struct host){.link_config = actor_link_config_new(), .config = actor_config_new()};
+        actor_link_config_set_name(node->link_config, (char[]){(char)('a' + (node - nodes)), 0});
+        actor_link_config_set_address(node->link_config, "127.0.0.1");
+        actor_link_config_set_log(node->link_config, ACTOR_LOG_WARNING, on_log, node);
+        actor_config_set_final_leave(node->config, on_event, node);
+    }
+}
+
+static void tear_down(void)
+{
+    for (struct host *node = nodes; node < nodes + NODES; node++) {
+        actor_free(node->actor);
+        actor_link_free(node->link);
+        actor_config_free(node->config);
+        actor_link_config_free(node->link_config);
+    }
+    close(key_fd);
+}
+
+// Connects the node, which joins the group only then, and lets some time pass.
+static void start(struct host *node, int kind, double seconds)
+{
+    char keys[32];
+    ops.proves = ops.lingers = kind != DATAGRAMS;
+    ops.publish = kind != DATAGRAMS ? port_publish : NULL;
+    ops.announce = kind != DATAGRAMS ? port_announce : NULL;
+    snprintf(keys, sizeof keys, "/proc/self/fd/%d", key_fd);
+    actor_link_config_set_keys(node->link_config, kind >= SEALED ? keys : NULL);
+    actor_link_config_set_transport(node->link_config, &ops);
+    actor_link_config_set_url(node->link_config, "bus://h:1");
+    if (kind == REDUNDANT) {
+        actor_link_config_add_url(node->link_config, "bus://h:2");
+    }
+    ck_assert_int_eq(actor_link_new(&node->link, node->link_config), ACTOR_OK);
+
+    for (int bus = 0; bus <= (kind == REDUNDANT); bus++) {
+        set_state(&node->ports[bus], true);
+    }
+    ck_assert_int_eq(actor_new(&node->actor, node->link, node->config, on_event, node), ACTOR_OK);
+    run_for(seconds);
+}
+
+// Checks the steady leader that the node reports, and its number of members and of indexes.
+static void assert_group(const struct host *node, const char *leader, uint32_t members)
+{
+    char name[NAME_MAX_BYTES + 1];
+    uint32_t total;
+    actor_steady_leader(node->actor, name, sizeof name);
+    ck_assert_str_eq(name, leader);
+    ck_assert_int_eq(actor_steady_until(node->actor) > 0, leader[0] == 'a' + (node - nodes));
+    ck_assert_uint_eq(actor_members(node->actor, NULL, NULL), members);
+    ck_assert_uint_gt(actor_index(node->actor, &total), 0);
+    ck_assert_uint_eq(total, members);
+}
+
+static bool has_metadata(const struct host *node, const char *other)
+{
+    char about[2048];
+    return actor_peer_about(node->link, other, about, sizeof about) > 0;
+}
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .timeout_s = 60);
+CASE("wiring");
+
+TEST(group_forms_quietly_and_replaces_a_silent_leader, .loops = KINDS)
+{
+    start(a, _i, 30);
+    start(b, _i, 30);
+    start(c, _i, 30);
+    for (const struct host *node = nodes; node < nodes + NODES; node++) {
+        assert_group(node, "a", 3);
+        ck_assert(has_metadata(node, node == a ? "c" : "a"));
+        ck_assert_str_eq(node->warnings, "");
+        ASSERT_COUNT(node->events, "transport-up", _i == REDUNDANT ? 2 : 0);
+        for (unsigned reason = 0; reason < actor_drop_reasons(); reason++) {
+            ck_assert_uint_eq(actor_dropped(node->actor, reason), 0);
+        }
+    }
+    ASSERT_COUNT(a->events, "\nsteady - -\n", 1); // all renewals have `again`
+    ck_assert_int_gt(count(a->events, "\nsteady - - again\n"), 0);
+
+    if (_i == REDUNDANT) { // rule B1
+        set_state(&a->ports[0], false);
+        run_for(30);
+        ASSERT_COUNT(a->events, "transport-down bus://h:1 no cable\n", 1);
+        ASSERT_COUNT(a->events, "unsteady", 0);
+    }
+
+    a->ports[0].is_up = a->ports[1].is_up = false;
+    run_for(70);
+    const char *leader = actor_steady_until(b->actor) > 0 ? "b" : "c";
+    assert_group(b, leader, 2);
+    assert_group(c, leader, 2);
+    ASSERT_COUNT(b->events, "leave a expired\n", 1);
+    ck_assert_int_eq(has_metadata(b, "a"), _i == BROKER); // its record stays
+    ck_assert_uint_eq(actor_index(a->actor, NULL) > 0, _i == DATAGRAMS);
+}
+
+// Rule S7. The bus loses a's metadata: always, or in runs 2 and 3 only before the first request.
+TEST(missing_metadata_is_requested_up_to_three_times, .loops = 4)
+{
+    const int kind = _i % 2 == 0 ? BROKER : DATAGRAMS;
+    lost_text = "\"uuid\"";
+    actor_link_config_set_uuid(a->link_config, "1");
+    start(a, kind, 30);
+    start(b, kind, 1.45);
+    lost_text = _i < 2 ? lost_text : NULL;
+    run_for(30);
+    ASSERT_COUNT(requests, kind == BROKER ? "[\"a\"]\n" : "about?/a/", _i < 2 ? 3 : 1);
+    ck_assert_int_eq(has_metadata(b, "a"), _i >= 2);
+}
+
+// Rule K6: the transport's report is not authenticated. Only in run 1 is it true.
+TEST(reported_loss_in_an_encrypted_group_is_verified, .loops = 2)
+{
+    start(a, SEALED, 30);
+    start(b, SEALED, 30);
+    b->ports[0].is_up = _i == 0;
+    HOST(&a->ports[0], peer, NULL, &(struct actor_transport_peer){.name = "b"});
+    run_for(5);
+    ASSERT_COUNT(a->events, "leave b lost\n", _i);
+}
+
+// Rule L3. All errors but the first also occur when only the other nodes are dead.
+static const int send_errors[] = {EPERM, EHOSTUNREACH, ENETUNREACH, EDESTADDRREQ, ENOKEY};
+
+TEST(leader_steps_down_only_if_its_own_host_refuses_packets, .loops = 5)
+{
+    start(a, DATAGRAMS, 30);
+    a->ports[0].error = -send_errors[_i];
+    run_for(30);
+    ASSERT_COUNT(a->events, "unsteady", _i == 0);
+}
+
+TEST(voter_that_loses_its_partner_leads_only_with_the_witness, .loops = 2)
+{
+    for (struct host *node = a; node <= b; node++) {
+        actor_config_add_voter(node->config, "a");
+        actor_config_add_voter(node->config, "b");
+        start(node, BROKER, 30);
+    }
+    assert_group(b, "a", 2);
+    HOST(&a->ports[WITNESS], probed, "no route", false);
+    HOST(&a->ports[WITNESS], probed, "no route", false);
+    ck_assert_str_eq(a->warnings, "default: cannot reach the witness bus://h:1: no route\n");
+
+    a->ports[0].is_up = false;
+    a->ports[WITNESS].error = -EIO;
+    b->ports[WITNESS].error = _i == 0 ? -EIO : 0;
+    run_for(30);
+    ck_assert_int_eq(actor_steady_until(a->actor), 0);
+    ck_assert_int_eq(actor_steady_until(b->actor) > 0, _i);
+}
+
+static const struct {
+    int lease_s, action_s, n_hosts; // of b; a has a lease of 10 s
+    const char *warning;            // a part of it
+} mistakes[] = {
+    {10, 4, 10, ""},
+    {10, 5, 10, "action of 5 s, which must fit into the keepalive of 5 s ("},
+    {10, 10, 10, "must fit into the lease of 10 s and the keepalive of 5 s ("},
+    {4, 1, 10, "the steady leader a has a lease of 10 s, and this node one of 4 s"},
+    {10, 0, 10, "the agent a leads, and this program has not asked for the role"},
+    {10, 1, 7, "with nodes 3, n_hosts 7, but the group uses nodes 5, n_hosts 10 (from a)"},
+};
+
+TEST(program_gets_one_warning_for_a_mistake, .loops = sizeof mistakes / sizeof *mistakes)
+{
+    actor_link_config_set_agent(a->link_config, true);
+    actor_config_set_nodes(b->config, mistakes[_i].n_hosts / 2);
+    actor_config_set_n_hosts(b->config, mistakes[_i].n_hosts);
+    for (struct host *node = a; node <= b; node++) {
+        actor_link_config_set_hold(node->link_config, true);
+        actor_config_set_lease(node->config, (node == a ? 10 : mistakes[_i].lease_s) * NS_PER_S);
+        start(node, BROKER, node == a ? 30 : 0);
+    }
+    if (mistakes[_i].action_s > 0) {
+        actor_may_act(b->actor, ACTOR_ROLE_STEADY, mistakes[_i].action_s * NS_PER_S);
+    }
+    run_for(40);
+    ASSERT_COUNT(b->warnings, "\n", _i > 0);
+    ck_assert_msg(strstr(b->warnings, mistakes[_i].warning) != NULL, "%s", b->warnings);
+}
