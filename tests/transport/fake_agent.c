@@ -203,7 +203,15 @@ static void take_request(struct peer *peer, const msgpack_object *body)
     } else if (is(peer->command, "event")) {
         ck_assert(!find(body, "Coalesce")->via.boolean);
         ck_assert_int_eq(find(body, "Payload")->type, MSGPACK_OBJECT_BIN);
+        const msgpack_object_str *name = &find(body, "Name")->via.str;
+        const msgpack_object_bin *payload = &find(body, "Payload")->via.bin;
+        snprintf(agent->last_event, sizeof agent->last_event, "%.*s %.*s", (int)name->size,
+                 name->ptr, (int)payload->size, payload->ptr);
         agent->events++;
+    } else if (is(peer->command, "auth")) {
+        const msgpack_object_str *key = &find(body, "AuthKey")->via.str;
+        size_t used = strlen(agent->keys);
+        snprintf(agent->keys + used, sizeof agent->keys - used, "%.*s\n", (int)key->size, key->ptr);
     }
     if (!is(peer->command, agent->ignored)) {
         reply(peer, error);

@@ -28,6 +28,9 @@ struct fake_agent {
     struct fake_tag {
         const char *agent, *key, *text;
     } tags[FAKE_TAGS_MAX];
+    // A record of both connections.
+    char keys[64];        // each key that was presented, one on each line
+    char last_event[512]; // the last user event that was not refused, as "NAME PAYLOAD"
     // A record of the connection for user events.
     int connections, requests, events;
     char stream_types[256]; // the event type of each requested stream, one on each line

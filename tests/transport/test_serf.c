@@ -121,6 +121,22 @@ TEST(transport_disconnects_when_serf_requires_a_key)
     stop_fake(&a, &fake);
 }
 
+TEST(key_is_presented_on_both_connections_and_its_refusal_is_reported)
+{
+    struct host a;
+    struct fake_agent fake;
+    prepare_fake(&a, &fake);
+    a.config.password = "secret";
+    fake.refused = "auth";
+    fake.error_text = "Invalid authentication token";
+    host_open(&a);
+    RUN_UNTIL(contains(a.reasons, "refuses the key (\"Invalid authentication token\")"), SOON_MS);
+    fake.refused = NULL;
+    RUN_UNTIL(a.is_up && fake.lists == 1, SOON_MS);
+    ck_assert_str_eq(fake.keys, "secret\nsecret\n");
+    stop_fake(&a, &fake);
+}
+
 // --- Servers that refuse, stay silent, or are no Serf agents -------------------------------------
 
 CASE("no agents");
@@ -402,6 +418,8 @@ TEST(slashes_in_a_prefix_become_dots_in_event_names)
     fake_agent_send_event(&fake, "fleet.north.g", 1, "x");
     RUN_UNTIL(a.messages == 1, SOON_MS);
     ck_assert_str_eq(a.group, "g");
+    host_say(&a, "g", "reply");
+    RUN_UNTIL(strcmp(fake.last_event, "fleet.north.g reply") == 0, SOON_MS);
     stop_fake(&a, &fake);
 }
 
@@ -440,7 +458,10 @@ TEST(event_name_that_leaves_no_room_for_a_packet_is_rejected)
     host_join(&a, "g");
     ck_assert_int_eq(host_try_join(&a, "g/@"), -ENAMETOOLONG);
     ck_assert_uint_eq(transport_serf.packet_max(a.transport, "g"), 64);
+    ck_assert_int_eq(host_send(&a, "g", prefix, 64), -ENOTCONN);
     RUN_UNTIL(a.is_up, SOON_MS);
+    ck_assert_int_eq(host_send(&a, "g", prefix, 65), -EMSGSIZE);
+    ck_assert_int_eq(host_send(&a, "g", prefix, 64), 0);
     stop_fake(&a, &fake);
 }
 
@@ -611,6 +632,8 @@ TEST(leave_awaits_no_echo_of_a_refused_event)
     host_say(&a, "g", "bye");
     host_leave(&a, "g");
     RUN_UNTIL(fake.stopped == fake.stream, SOON_MS);
+    ck_assert(contains(a.logs, "refuses an event (\"no\"), so the event is lost: 1 so far"));
+    ck_assert_int_eq(a.downs, 0);
     fake.refused = NULL;
     stop_fake(&a, &fake);
 }
@@ -637,6 +660,39 @@ TEST(sending_is_limited_to_the_rate_of_gossip)
     RUN_UNTIL(fake.events == 150, SOON_MS);
     ck_assert_int_gt(now_ns() - start_ns, INT64_C(1500000000));
     ck_assert_str_eq(a.logs, "");
+    stop_fake(&a, &fake);
+}
+
+// There are more packets than may be unconfirmed at once, and no echo arrives.
+TEST(orderly_close_sends_the_whole_queue_at_once)
+{
+    struct host a;
+    struct fake_agent fake;
+    start_fake(&a, &fake);
+    send_many(&a, 600);
+    host_close(&a, true);
+    RUN_UNTIL(a.closeds == 1, 2000);
+    ck_assert_int_eq(fake.events, 600);
+    stop_fake(&a, &fake);
+}
+
+// The goodbye has no echo. The wait ends with its confirmation, or else with the connection.
+TEST(orderly_close_waits_for_the_confirmation_of_the_goodbye, .loops = 2)
+{
+    struct host a;
+    struct fake_agent fake;
+    start_without_pings(&a, &fake);
+    fake.ignored = _i == 0 ? NULL : "event";
+    transport_serf_prepare_leave(a.transport, "g");
+    host_say(&a, "g", "bye");
+    host_close(&a, true);
+    if (_i == 1) {
+        hosts_run_for(100);
+        ck_assert_int_eq(a.closeds, 0);
+        fake_agent_drop(&fake);
+    }
+    RUN_UNTIL(a.closeds == 1, 500);
+    ck_assert_str_eq(fake.last_event, "actor.g bye");
     stop_fake(&a, &fake);
 }
 
@@ -671,6 +727,49 @@ TEST(idle_link_pings_the_agent_and_detects_its_silence)
     fake.ignored = "stop";
     RUN_UNTIL(a.downs == 1, 2000);
     ck_assert_str_eq(a.reasons, "the Serf agent does not answer\n");
+    stop_fake(&a, &fake);
+}
+
+TEST(link_waits_for_the_streams_of_joined_groups_only)
+{
+    struct host a;
+    struct fake_agent fake;
+    prepare_fake(&a, &fake);
+    fake.ignored = "stream";
+    host_open(&a);
+    host_join(&a, "g");
+    RUN_UNTIL(fake.stream != 0, SOON_MS);
+    hosts_run_for(100);
+    ck_assert_int_eq(a.ups, 0);
+    fake.ignored = "stop";
+    host_leave(&a, "g");
+    RUN_UNTIL(a.is_up, 500);
+    ck_assert_int_eq(a.downs, 0);
+    stop_fake(&a, &fake);
+}
+
+// A restarted agent counts its Lamport time from the start. The queued packets are outdated by
+// then.
+TEST(link_starts_afresh_within_2_s_of_the_agents_return)
+{
+    struct host a;
+    struct fake_agent fake;
+    start_fake(&a, &fake);
+    fake_agent_send_event(&fake, "actor.g", 100, "before");
+    send_many(&a, 150);
+    settle(&a);
+    fake.raw_response = "";
+    fake_agent_drop(&fake);
+    hosts_run_for(7000);
+    ck_assert_int_lt(fake.connections, 20);
+
+    fake.raw_response = NULL;
+    fake.events = 0;
+    RUN_UNTIL(a.is_up, 2000);
+    fake_agent_send_event(&fake, "actor.g", 1, "after");
+    host_say(&a, "g", "new");
+    RUN_UNTIL(a.messages == 2 && fake.events > 0, SOON_MS);
+    ck_assert_str_eq(fake.last_event, "actor.g new");
     stop_fake(&a, &fake);
 }
 
