@@ -89,6 +89,7 @@ TEST(close_removes_the_tag_and_leaves_a_farewell_only_if_orderly, .loops = 2)
     start_fake(&a);
     announce(&a, ABOUT);
     RUN_UNTIL(contains(fake.tag_changes, "actor/@/a " TAG "\n"), SOON_MS);
+    ck_assert_str_eq(a.logs, "");
     host_close(&a, _i != 0);
     RUN_UNTIL(contains(fake.tag_changes, "-actor/@/a\n"), SOON_MS);
     ck_assert_int_eq(count_lines(fake.tag_changes, "actor/@left/a 5\n"), _i);
@@ -103,6 +104,8 @@ TEST(close_completes_although_the_agent_ignores_the_tag_request)
     RUN_UNTIL(fake.tag_changes[0] != '\0', SOON_MS);
     fake.ignored = "tags";
     host_close(&a, true);
+    hosts_run_for(20);
+    ck_assert_int_eq(a.closeds, 0);
     RUN_UNTIL(a.closeds == 1, 1000);
     stop_fake(&a);
 }
@@ -147,6 +150,55 @@ TEST(truncation_omits_the_last_pairs_of_the_announcement)
     announce(&a, "no object");
     RUN_UNTIL(contains(fake.tag_changes, "actor/@/a no object\n"), SOON_MS);
     ck_assert_int_eq(a.downs, 0);
+    stop_fake(&a);
+}
+
+// A text of over 31 bytes, and a map of over 15 tags, have a header of 3 bytes instead of 1.
+static const struct {
+    int count;
+    const char *text;
+    size_t bytes;
+} more_tags[] = {
+    {1, "a text that has exactly 31 byte", 2 + 1 + 31},
+    {1, "a text that has exactly 32 bytes", 2 + 3 + 32},
+    {13, "", 39},
+    {14, "", 42 + 2},
+};
+
+// The tag fits exactly in the even runs. Its earlier text and the tags of other agents take no
+// room.
+TEST(tag_fills_the_agents_512_bytes_exactly, .loops = 2 * sizeof more_tags / sizeof *more_tags)
+{
+    struct host a;
+    prepare_fake(&a);
+    leave_room(strlen(TAG) + more_tags[_i / 2].bytes - (size_t)_i % 2);
+    set_tag(1, FAKE_AGENT_NAME, "actor/@/a", TAG);
+    set_tag(2, "another", "role", "web");
+    for (int i = 0; i < more_tags[_i / 2].count; i++) {
+        set_tag(3 + i, FAKE_AGENT_NAME, "k", more_tags[_i / 2].text);
+    }
+    open_fake(&a);
+    announce(&a, ABOUT);
+    RUN_UNTIL(count_lines(fake.tag_changes, "actor/@/a ") == 2, SOON_MS);
+    ck_assert_int_eq(contains(fake.tag_changes, TAG), _i % 2 == 0);
+    ck_assert_int_eq(count_lines(a.logs, "the announcement is truncated"), _i % 2);
+    stop_fake(&a);
+}
+
+TEST(truncated_tag_grows_when_a_neighbours_tag_vanishes)
+{
+    struct host a;
+    prepare_fake(&a);
+    leave_room(strlen(TAG));
+    set_tag(1, FAKE_AGENT_NAME, "actor/@/a", MARKED "\"incarnation\":5}");
+    set_tag(2, FAKE_AGENT_NAME, "actor/@left/b", "7");
+    open_fake(&a);
+    announce(&a, ABOUT);
+    RUN_UNTIL(count_lines(fake.tag_changes, "actor/@/a ") == 2, SOON_MS);
+    ck_assert(!contains(fake.tag_changes, TAG));
+    fake.tags[2].agent = NULL;
+    list_again();
+    RUN_UNTIL(contains(fake.tag_changes, TAG), SOON_MS);
     stop_fake(&a);
 }
 
@@ -233,6 +285,58 @@ TEST(each_change_in_the_member_list_is_reported_once)
     list_again();
     list_again();
     assert_notified(&a, "-c \n");
+    stop_fake(&a);
+}
+
+TEST(change_during_a_list_causes_another_list)
+{
+    static const char no_members[] = "\x81\xa7Members\x90";
+    struct host a;
+    start_fake(&a);
+    await_list(1);
+    fake.ignored = "members-filtered";
+    list_again();
+    fake.ignored = NULL;
+    set_tag(0, "first", "actor/@/b", "{}");
+    fake_agent_send_member_event(&fake, &fake.tags[0]);
+    fake_agent_send_list(&fake, no_members, strlen(no_members));
+    assert_notified(&a, "+b {}\n");
+    hosts_run_for(100);
+    ck_assert_int_eq(fake.lists, 3);
+    stop_fake(&a);
+}
+
+TEST(peers_and_own_tag_are_renewed_after_a_reconnection)
+{
+    struct host a;
+    start_fake(&a);
+    set_tag(0, "first", "actor/@/b", "{}");
+    set_tag(1, FAKE_AGENT_NAME, "actor/@/a", TAG);
+    announce(&a, ABOUT);
+    RUN_UNTIL(count_lines(fake.tag_changes, TAG) == 2, SOON_MS);
+    fake_agent_drop(&fake);
+    RUN_UNTIL(count_lines(fake.tag_changes, TAG) == 4, SOON_MS);
+    assert_notified(&a, "+b {}\n+b {}\n");
+    stop_fake(&a);
+}
+
+// A reload makes an agent drop its tags. In the second run, a new process of b then sets the tag.
+TEST(tag_that_returns_in_time_is_never_gone, .loops = 2)
+{
+    struct host a;
+    prepare_fake(&a);
+    set_tag(0, "first", "actor/@/b", MARKED "\"incarnation\":7}");
+    open_fake(&a);
+    assert_notified(&a, "+b {\"incarnation\":7}\n");
+    a.peers[0] = '\0';
+    set_tag(0, "first", "role", "web");
+    list_again();
+    list_again();
+    set_tag(1, "first", "actor/@/b",
+            _i == 0 ? MARKED "\"incarnation\":7}" : MARKED "\"incarnation\":8}");
+    list_again();
+    hosts_run_for(RESTORE_MS + 1000);
+    assert_notified(&a, _i == 0 ? "" : "+b {\"incarnation\":8}\n");
     stop_fake(&a);
 }
 
@@ -344,13 +448,21 @@ static void close_orderly(struct host *host)
     host_close(host, true);
 }
 
-TEST(close_inside_peer_callback_ends_the_notifications)
+// The close lasts, because the packet's echo never arrives.
+static void close_after_a_packet(struct host *host)
+{
+    host_join(host, "g");
+    host_say(host, "g", "bye");
+    host_close(host, true);
+}
+
+TEST(close_inside_peer_callback_ends_the_notifications, .loops = 2)
 {
     struct host a;
     prepare_fake(&a);
     set_tag(0, "agent", "actor/@/b", "{}");
     set_tag(1, "agent", "actor/@/c", "{}");
-    a.in_peer = close_orderly;
+    a.in_peer = _i == 0 ? close_orderly : close_after_a_packet;
     host_open(&a);
     announce(&a, "{}");
     RUN_UNTIL(a.closeds == 1, SOON_MS);
@@ -420,6 +532,68 @@ TEST(node_deletes_excess_farewells_of_its_own_agent)
     RUN_UNTIL(fake.tag_changes[0] != '\0', SOON_MS);
     list_again();
     ck_assert_str_eq(fake.tag_changes, "-actor/@left/b\n");
+    stop_fake(&a);
+}
+
+// --- Questions (rule H4) -----------------------------------------------------------------------
+
+CASE("questions");
+
+// Delivers a question ("?INCARNATION") or a response ("!INCARNATION").
+static void deliver(const char *payload)
+{
+    char bytes[128];
+    fake.stream = fake.member_stream;
+    size_t len = fake_agent_write_event(&fake, "actord-alive", 1, payload, bytes, sizeof bytes);
+    fake_agent_send_presence(&fake, bytes, len);
+    hosts_run_for(20);
+}
+
+TEST(node_responds_once_to_simultaneous_questions_for_its_process)
+{
+    struct host a;
+    start_fake(&a);
+    await_list(1);
+    deliver("?18446744073709551615");
+    announce(&a, "{\"incarnation\":18446744073709551615}");
+    deliver("?6");
+    deliver("!18446744073709551615");
+    ck_assert_int_eq(fake.events, 0);
+    for (int round = 1; round <= 2; round++) {
+        hosts_run_for(1000);
+        deliver("?18446744073709551615");
+        deliver("?18446744073709551615");
+        RUN_UNTIL(fake.events == round, SOON_MS);
+        ck_assert_str_eq(fake.last_event, "actord-alive !18446744073709551615");
+    }
+    stop_fake(&a);
+}
+
+// Node c is on another agent, and d lacks the mark, so neither is ever asked.
+TEST(neighbour_keeps_its_tag_until_it_leaves_three_questions_unanswered)
+{
+    struct host a;
+    prepare_fake(&a);
+    set_tag(0, FAKE_AGENT_NAME, "actor/@/b", MARKED "\"incarnation\":7}");
+    set_tag(1, "another", "actor/@/c", MARKED "\"incarnation\":8}");
+    set_tag(2, FAKE_AGENT_NAME, "actor/@/d", "{\"incarnation\":9}");
+    open_fake(&a);
+    RUN_UNTIL(fake.events == 1, SOON_MS);
+    deliver("?7");
+    deliver("!7");
+    hosts_run_for(3000);
+    ck_assert_int_eq(fake.events, 1);
+
+    int64_t doubted_ns = now_ns();
+    transport_serf_doubt_record(a.transport, "b");
+    for (int events = 2; events <= 4; events++) {
+        RUN_UNTIL(fake.events == events, SOON_MS);
+        ck_assert_str_eq(fake.last_event, "actord-alive ?7");
+        deliver("?7");
+    }
+    RUN_UNTIL(fake.tag_changes[0] != '\0', SOON_MS);
+    ck_assert_int_gt(now_ns() - doubted_ns, a.config.keepalive_ns);
+    ck_assert_str_eq(fake.tag_changes, "-actor/@/b\n");
     stop_fake(&a);
 }
 
