@@ -480,6 +480,97 @@ TEST(h4_long_unseen_member_expires_unless_the_transport_reports_it, .loops = COU
     ck_assert(has_line(transcript(s), "leave x expired") == forgotten[_i].leaves);
 }
 
+// --- H4: questions about a broker's records ----------------------------------------------------
+
+CASE("H4: questions");
+
+// Returns the number of names, of one letter each, in the transcript's first question.
+static int count_asked(void)
+{
+    const char *question = strstr(transcript(s), " ask ");
+    return question == NULL ? 0 : (int)strcspn(question + strlen(" ask"), "\n") / 2;
+}
+
+// The broker has a record of each node in `names`, which has one letter for each. m reconnects at
+// 10 s and receives no member list, so it asks them all 3 gaps later.
+static void given_reconnected(const char *names, int keepalive_s)
+{
+    script_config(s)->has_unreliable_records = true;
+    given_alone_at(7);
+    for (int round = 0; round < 2; round++) {
+        for (const char *name = names; *name != '\0'; name++) {
+            here(s, (char[]){*name, '\0'}, 5);
+        }
+        if (round == 0) {
+            link_down(s);
+            at(s, 10);
+            link_up_with_keepalive(s, keepalive_s);
+        }
+    }
+    at(s, 14.499);
+    proof(s, 14.499);
+    ck_assert_int_eq(count_asked(), 0);
+    at(s, 14.5);
+}
+
+static void deliver_question(const char *name)
+{
+    take_input(s, (struct input){.type = INPUT_PEER_ASKED, .name = name_of(name)});
+}
+
+TEST(h4_question_has_16_names_and_the_next_waits_a_gap_and_for_the_broker, .loops = 2)
+{
+    given_reconnected("ABCDEFGHIJKLMNOPQR", 8);
+    ck_assert_int_eq(count_asked(), 16);
+    double next = _i == 0 ? 16 : 17;
+    at(s, 15);
+    if (_i == 0) {
+        proof(s, 15);
+    }
+    at(s, next - 0.001);
+    ck_assert_int_eq(count_asked(), 0);
+    at(s, next);
+    proof(s, next);
+    at(s, next + 0.001);
+    ck_assert_int_eq(count_asked(), 2);
+}
+
+static const struct {
+    uint16_t own_s, members_s; // the keepalives; 0: the record has none
+    double wait_s;             // 0.75 times the longer one, and a gap
+} question_waits[] = {{8, 0, 7.5}, {8, 4, 7.5}, {8, 12, 10.5}};
+
+// y responds to the second question, and x to none.
+TEST(h4_member_expires_after_two_questions_and_an_acknowledgement, .loops = COUNT(question_waits))
+{
+    double wait_s = question_waits[_i].wait_s, now = 14.5;
+    given_reconnected("xy", question_waits[_i].own_s);
+    take_input(s, (struct input){.type = INPUT_PEER_KEEPALIVE,
+                                 .keepalive = {name_of("x"), question_waits[_i].members_s}});
+    take_input(s, (struct input){.type = INPUT_PEER_KEEPALIVE,
+                                 .keepalive = {name_of("y"), question_waits[_i].members_s}});
+    for (int question = 0; question < 2; question++) {
+        ck_assert_int_eq(count_asked(), 2);
+        deliver_question("x");
+        deliver_question("y");
+        if (question == 1) {
+            here(s, "y", 5);
+        }
+        now += wait_s;
+        at(s, now - 0.001);
+        proof(s, now - 0.001);
+        const char *text = transcript(s);
+        ck_assert_msg(!strstr(text, " ask ") && !strstr(text, "leave"), "%s", text);
+        at(s, now);
+    }
+
+    ck_assert_ptr_null(strstr(transcript(s), "leave"));
+    proof(s, now);
+    at(s, now + 0.001);
+    const char *text = transcript(s);
+    ck_assert_msg(has_line(text, "leave x expired") && !strstr(text, "leave y"), "%s", text);
+}
+
 // --- H4: which nodes are remembered -------------------------------------------------------------
 
 CASE("H4: who is remembered");
