@@ -318,6 +318,23 @@ TEST(pause_of_over_four_gaps_is_an_interruption, .loops = 2)
     ck_assert_int_eq(wait_for(&seen.emitted.count), _i * TIMEOUT);
 }
 
+// The broker may have lost the list and the rows. The event topic may be on another broker than the
+// group, and then fails alone.
+TEST(each_kind_of_interruption_repeats_the_list_and_the_digest, .loops = 3)
+{
+    settle();
+    agent.is_list_outdated = false;
+    if (_i == 0) {
+        reconnect_after(GAP);
+    } else if (_i == 1) {
+        step((struct member_input){.type = MEMBER_INPUT_OUTAGE});
+    } else {
+        world.now_ns += 5 * facts->gap_ns;
+    }
+    ck_assert_int_eq(wait_for(&seen.items[REQUEST]), GAP / 2);
+    ck_assert(agent.is_list_outdated);
+}
+
 TEST(unheard_member_leaves_at_once_with_the_reason_of_another_agent, .loops = 2)
 {
     facts->has_topic = _i;
@@ -543,6 +560,33 @@ TEST(leave_and_return_between_two_timers_keep_their_reasons_and_times)
     ck_assert_str_eq(seen.published.text, "-x:left +x:returned ");
     ck_assert_int_eq(seen.published.last.time.ms, joined_ms);
     ck_assert_int_eq(entry_of("x")->row.absences[1].missing_ms, 5);
+}
+
+CASE("R19: absences of other rows");
+
+// The times count from the end of an interruption, and the absence begins a gap after that.
+static const struct {
+    int joined, received;
+    bool is_taken;
+} reported_absences[] = {
+    {2 * GAP, 3 * GAP, true},         {TIMEOUT - 1, 2 * TIMEOUT, true},
+    {TIMEOUT, 2 * TIMEOUT, false},    {TIMEOUT + GAP, 2 * TIMEOUT, false},
+    {TIMEOUT + 1, TIMEOUT - 1, true}, // the other agent's clock is ahead
+    {TIMEOUT + 1, TIMEOUT, false},
+};
+
+TEST(agent_takes_only_an_absence_that_it_could_not_have_noticed, .loops = ROWS(reported_absences))
+{
+    settle();
+    reconnect_after(GAP);
+    const int64_t left_ms = now_ms() + GAP, joined_ms = now_ms() + reported_absences[_i].joined;
+    run(reported_absences[_i].received);
+    struct wire_row wire = {"x", .row = entry_of("x")->row};
+    wire.row.absences[0] =
+        (struct absence){left_ms, joined_ms, joined_ms - left_ms, .reason = NAME_LOST};
+    receive_row(wire);
+    ck_assert_int_eq(entry_of("x")->row.absences[0].left_ms,
+                     reported_absences[_i].is_taken ? left_ms : 0);
 }
 
 CASE("T2: old files");
@@ -817,6 +861,17 @@ TEST(stopping_agent_publishes_what_no_other_can, .loops = ROWS(stops))
     ck_assert_int_eq(entry_of("m")->row.state == NAME_ASLEEP, stops[_i].sleeps);
 }
 
+// Another member may have published the leave during the interruption.
+TEST(agent_that_is_catching_up_publishes_at_its_stop_only_if_it_is_alone, .loops = 3)
+{
+    settle();
+    reconnect_after(GAP);
+    see("x", NAME_LEFT);
+    facts->members = _i;
+    step((struct member_input){.type = MEMBER_INPUT_STOP});
+    ck_assert_str_eq(seen.published.text, _i == 0 ? "-x:left -m:left " : "-m:left ");
+}
+
 TEST(agent_whose_events_are_refused_does_not_take_its_leave_for_published)
 {
     settle();
@@ -864,6 +919,22 @@ TEST(row_that_loses_gets_the_winner_unless_another_agent_sends_it, .loops = 4)
         receive("a", PUBLISHER, HAS_MORE, ITEM_TYPES, seen.digest, 0);
     }
     ck_assert_int_eq(wait_for(&seen.rows_of_x), ((int[]){0, 3 * GAP / 4, NEVER, 3 * GAP / 4})[_i]);
+}
+
+// The agent "a" ranks first, so "m" would send the winner only after 3/4 gap.
+TEST(stopping_agent_sends_a_winner_without_waiting_if_it_has_a_link, .loops = 2)
+{
+    settle();
+    add_agent("a", PUBLISHER);
+    struct wire_row loser = {"x", .row = entry_of("x")->row};
+    loser.row.serial--;
+    receive_row(loser);
+    run(0);
+    ck_assert_int_eq(seen.rows_of_x, 0);
+
+    facts->is_linked = _i;
+    step((struct member_input){.type = MEMBER_INPUT_STOP});
+    ck_assert_int_eq(seen.rows_of_x, _i);
 }
 
 TEST(digests_begin_half_a_gap_after_an_interruption_and_become_rare, .loops = 2)
