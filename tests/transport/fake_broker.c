@@ -170,6 +170,20 @@ static unsigned char code_for(const struct fake_broker *broker, const unsigned c
     return applies ? (unsigned char)code : 0;
 }
 
+// Records the payload of a PUBLISH. Over MQTT 5, its properties come first.
+static void record_payload(struct peer *peer, const unsigned char *at, const unsigned char *end)
+{
+    struct fake_broker *broker = peer->broker;
+    broker->expiry_s = 0;
+    if (peer->version == 5) {
+        if (at[0] > 0 && at[1] == 2) { // Message Expiry Interval
+            broker->expiry_s = (unsigned)(read_uint16(at + 2) << 16 | read_uint16(at + 4));
+        }
+        at += 1 + at[0];
+    }
+    snprintf(broker->payload, sizeof broker->payload, "%.*s", (int)(end - at), at);
+}
+
 static void on_publish(struct peer *peer, unsigned char type, const unsigned char *body, size_t len)
 {
     struct fake_broker *broker = peer->broker;
@@ -180,6 +194,9 @@ static void on_publish(struct peer *peer, unsigned char type, const unsigned cha
     unsigned char code = is_large ? 0x95 : code_for(broker, body, broker->puback);
     broker->retained += type & 1;
     broker->qos1 += is_qos1;
+    if (is_group_topic((const char *)body + 2, read_uint16(body))) {
+        record_payload(peer, id + (is_qos1 ? 2 : 0), body + len);
+    }
     if ((type & 1) != 0 && broker->ends_for_retained) {
         respond(peer, (unsigned char[]){0xe0, 2, 0x9a, 0}, 4);
         drop(peer);

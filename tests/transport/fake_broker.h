@@ -54,6 +54,8 @@ struct fake_broker {
     int retained, qos1;              // publishes with the retain flag, and with QoS 1
     int requests;                    // SUBSCRIBE and UNSUBSCRIBE packets
     size_t largest;                  // the size of the largest packet
+    char payload[64];                // the beginning of the last publish to a group topic, as text
+    unsigned expiry_s;               // its Message Expiry Interval; 0: none
     uv_tcp_t *last;                  // the newest open connection; NULL: none
 };
 

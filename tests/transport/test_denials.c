@@ -245,6 +245,25 @@ TEST(urgent_link_sends_only_the_first_message_of_a_topic_over_a_trial)
     ck_assert_int_eq(a.downs, 0);
 }
 
+static const struct {
+    const char *text;
+    unsigned for_s;
+} states[] = {{"", 0}, {"1", 1}, {"on", 0}, {"{\"leader\":\"a\"}", 86400}};
+
+// The first message waits for the trial, and the second is sent at once.
+TEST(message_keeps_its_payload_and_its_expiry_while_it_waits, .loops = COUNT(states))
+{
+    come_up(true);
+    for (int retained = 1; retained <= 2; retained++) {
+        ck_assert_int_eq(host_keep(&a, "actor/g/leader", states[_i].text, states[_i].for_s), 0);
+        RUN_UNTIL(delivery("actor/g/leader") == ACTOR_DELIVERY_ACCEPTED, SOON_MS);
+        ck_assert_str_eq(fake.client_id, "id-trial");
+        ck_assert_str_eq(fake.payload, states[_i].text);
+        ck_assert_uint_eq(fake.expiry_s, states[_i].for_s);
+        ck_assert_int_eq(fake.retained, retained);
+    }
+}
+
 // The broker disconnects whoever publishes to the topic. A link that is not urgent loses its own
 // connection once. Either link gives up after two connections, until a reload.
 TEST(topic_that_ends_two_connections_is_left_alone, .loops = 2)

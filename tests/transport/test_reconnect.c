@@ -7,6 +7,7 @@
 #include "harness/test.h"
 #include "host.h"
 #include "mosquitto.h"
+#include "transports/plain.h"
 #include "transports/transports.h"
 
 enum { RETURN_MS = 2000, CRASHES = 7 };
@@ -182,10 +183,47 @@ TEST(link_with_hold_retries_a_busy_broker_quickly_after_a_loss, .loops = 2)
     ck_assert_int_le(count_attempts(9), 3);
 }
 
+static const unsigned char quota_exceeded[] = {0xe0, 2, 0x97, 0}; // a DISCONNECT
+
+static const struct {
+    bool is_metered, is_urgent;
+    int limit_s;         // as a station sets it; 0: none
+    int least_s, most_s; // the longest delay
+} backoffs[] = {
+    {false, false, 0, 15, 30},
+    {true, false, 0, 30, 60}, // at most the keepalive
+    {true, true, 0, 15, 30},
+    {true, false, 10, 5, 10},
+};
+
+// The delay doubles from 1 s, so the last one would be at least 48 s without a limit.
+TEST(backoff_from_a_broker_that_ends_each_connection_follows_the_pace,
+     .loops = sizeof backoffs / sizeof *backoffs)
+{
+    a.config.keepalive_ns = 60 * NS_PER_S;
+    open_at(fake.port);
+    if (backoffs[_i].limit_s != 0) {
+        transport_mqtt_info.plain->limit_retries(a.transport, backoffs[_i].limit_s * NS_PER_S);
+    }
+    transport_mqtt_info.set_pace(a.transport, backoffs[_i].is_metered, backoffs[_i].is_urgent);
+    RUN_UNTIL(a.is_up, SOON_MS);
+
+    int64_t lost_ns = 0;
+    for (int ups = 2; ups <= 9; ups++) {
+        lost_ns = now_ns();
+        fake_broker_send(&fake, quota_exceeded, sizeof quota_exceeded);
+        while (a.ups < ups) {
+            ck_assert_int_le(now_ns() - lost_ns,
+                             backoffs[_i].most_s * NS_PER_S + patience_ns(RETURN_MS));
+            count_attempts(1);
+        }
+    }
+    ck_assert_int_ge(now_ns() - lost_ns, backoffs[_i].least_s * NS_PER_S);
+}
+
 // The broker gives the reason, and ends each connection at once, except one that lasts a minute.
 TEST(lasting_connection_ends_the_backoff)
 {
-    static const unsigned char quota_exceeded[] = {0xe0, 2, 0x97, 0};
     open_at(fake.port);
     for (int ups = 1; ups <= 5; ups++) {
         RUN_UNTIL(a.ups == ups, 2 * SOON_MS);
