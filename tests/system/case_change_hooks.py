@@ -5,7 +5,7 @@ import json
 
 import manual
 from cases import case
-from clock import check
+from clock import check, now, wait_until
 from ctl import ctl, start_agent
 from station_reports import await_cause, report, start_keeper, stations
 from subscriber import Subscriber
@@ -102,6 +102,26 @@ def change_webhook_obeys_its_server(world: World) -> None:
     (taken,) = world.wait("the leave", 10, lambda: hook.taken)
     check((taken["id"], taken["tags"]) == (published["id"], {"site": "south"}), taken)
     world.wait("the cause's end", 20, lambda: "notification-failing" not in ctl(agent, "check").stdout)
+
+
+class SlowWebhook(Webhook):
+    def finish_request(self, request, client_address):
+        wait_until(now() + 0.5)
+        super().finish_request(request, client_address)
+
+
+@case(seconds=8, timing=TOLERANT, long_lease=True)
+def slow_webhook_gets_each_change_once(world: World) -> None:
+    """Changes that happen during a request wait for its response."""
+    world.start_broker()
+    hook = SlowWebhook(world)
+    agent = start_keeper(world, "--leave-after=0", f"--on=join,leave={hook.url}")
+    lose(world, agent, ["x"])
+    lose(world, agent, ["y"])
+    world.wait("the last leave", 15, lambda: "y" in hook.members("leave"))
+    changes = [(body["event"], body["member"]) for body in hook.taken if body["member"] != "a"]
+    check(changes == [("join", "x"), ("leave", "x"), ("join", "y"), ("leave", "y")], changes)
+    check(not agent.said("retrying"), agent.log)
 
 
 @case(seconds=10, timing=TOLERANT, long_lease=True)

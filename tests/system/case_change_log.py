@@ -3,12 +3,14 @@
 import json
 import os
 import pathlib
+import re
 import subprocess
 
 from cases import case
 from clock import Skip, check, now, wait_until
 from proxy import Proxy
-from world import DEFAULTS, STEADY, World
+from station_reports import report, start_keeper
+from world import DEFAULTS, STEADY, TOLERANT, World
 
 
 @case(seconds=11, timing=STEADY)
@@ -52,6 +54,28 @@ def log_of_a_group_without_candidates(world: World) -> None:
     wait_until(now() + 90)
     check(nodes[1].said("info: .*no member is eligible") and not nodes[1].said("warning: .*eligible"), nodes[1].log)
     check(not any(node.said("check that the transport") for node in nodes), [node.log for node in nodes])
+
+
+@case(seconds=20, timing=TOLERANT, long_lease=True)
+def log_of_a_burst(world: World) -> None:
+    """Many joins or leaves share a few lines, which count them all and name those that fit."""
+    world.start_broker()
+    agent, tap = start_keeper(world, "--log", "notice", "--leave-after", "0"), world.tap("nothing")
+    names = [f"pump-station-{number}" for number in range(40)]
+
+    def count(verb: str) -> int:
+        found = re.findall(rf"station \S+ {verb}|(\d+) more {verb}: pump", "\n".join(agent.log))
+        return sum(int(number or 1) for number in found)
+
+    for name in names:
+        report(tap, name)
+    world.wait("all joins", 30, lambda: count("joined") == len(names))
+    check(agent.said(r"more joined: (pump-station-\d+, )+\.\.\.$"), agent.log)
+    for name in names[:13]:
+        report(tap, name, gone="left")
+    world.wait("all leaves", 30, lambda: count("left") == 13)
+    check(agent.said(r"more left: (pump-station-\d+, )+pump-station-\d+$"), agent.log)
+    check(sum("pump" in line for line in agent.log) < len(names) and not agent.said("warning"), agent.log)
 
 
 @case(seconds=4, long_lease=True)

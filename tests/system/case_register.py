@@ -172,3 +172,17 @@ def thawed_agent_revives_no_state(world: World) -> None:
     read_state(world, "b", "online")
     states = [json.loads(heard.payload)["state"] for heard in list(tap.heard)]
     check(set(states) == {"offline"}, f"the states were {states}")
+
+
+@case(seconds=8, timing=TOLERANT, long_lease=True)
+def stopping_agent_writes_its_own_state(world: World) -> None:
+    """The state of an agent that stops becomes offline, even if the writer of the states cannot act."""
+    world.start_broker()
+    writer = stored_agent(world, "a", "--states")
+    read_state(world, "a", "online")
+    other = stored_agent(world, "b", "--states")
+    read_state(world, "b", "online")
+    writer.freeze()
+    other.terminate()
+    state = read_state(world, "b", "offline")
+    check((state["reason"], state["node"]) == ("left", "b"), state)

@@ -86,6 +86,7 @@ def service_manager(world: World) -> None:
                 world.changed()
 
     threading.Thread(target=listen, daemon=True).start()
+    broker = world.start_broker()
     node = world.node("a", prefix=("env", f"NOTIFY_SOCKET={path}", "WATCHDOG_USEC=600000"))
 
     def heard(word: str, after: float = 0) -> bool:
@@ -103,6 +104,8 @@ def service_manager(world: World) -> None:
     world.wait("food", 5, lambda: heard("WATCHDOG=1", frozen_at + 1))
     node.process.send_signal(signal.SIGHUP)
     world.wait("RELOADING", 5, lambda: heard("RELOADING=1") and heard("MONOTONIC_USEC="))
+    broker.kill()
+    world.wait("the link's end", 10, lambda: heard("STATUS=g: steady leader unknown; link down; ", frozen_at))
     node.terminate()
     node.wait(5)
     world.wait("STOPPING", 1, lambda: heard("STOPPING=1"))
