@@ -328,6 +328,21 @@ TEST(link_sends_a_message_itself_if_the_trial_fails_harmlessly, .loops = 2)
     ck_assert_int_eq(a.downs, 0);
 }
 
+// A proxy may limit the rate of new connections. An untried topic would endanger the link.
+TEST(trial_outlasts_connections_that_are_closed_at_once)
+{
+    come_up(true);
+    const size_t connack_len = fake.connack5_len;
+    fake.connack5_len = 0;
+    fake.fatal_topic = EVENTS;
+    ck_assert_int_eq(host_publish(&a, EVENTS, "{}", false), 0);
+    hosts_run_for(1000);
+    fake.connack5_len = connack_len;
+    RUN_UNTIL(delivery(EVENTS) != ACTOR_DELIVERY_PENDING, SOON_MS);
+    ck_assert_int_eq(delivery(EVENTS), ACTOR_DELIVERY_DENIED);
+    ck_assert_int_eq(a.downs, 0);
+}
+
 // The messages wait for a trial, whose connect gets no response.
 TEST(outage_drops_a_waiting_state_but_keeps_a_waiting_event)
 {

@@ -134,7 +134,8 @@ static const char *fall_back_to_3_1_1(struct mqtt_negotiation *negotiation, cons
         negotiation->connect_params.version = MQTT_3_1_1;
         return message;
     }
-    if (negotiation->has_awaited_fallback) {
+    // A trial ends at its first failure, or else after a few seconds, so it keeps retrying.
+    if (negotiation->has_awaited_fallback && !negotiation->is_trial) {
         return NULL;
     }
     negotiation->has_awaited_fallback = true;

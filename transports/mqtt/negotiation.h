@@ -53,6 +53,7 @@ struct mqtt_negotiation {
     bool has_will_worked; // the last successful connect had a will
     bool wants_no_will;
     bool is_second;            // each connect takes its version from another connection
+    bool is_trial;             // a second connection that tries topics (topic_guard.h)
     bool has_awaited_fallback; // a second connection has used its quick retry
     bool has_v5_worked;        // the broker has spoken MQTT 5 during this process's lifetime
     bool lacks_v5;             // the last fallback to MQTT 3.1.1 had a cause other than an outage

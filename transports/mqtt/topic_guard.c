@@ -286,7 +286,10 @@ static void open_trial(struct mqtt_guard *guard)
     config.host = guard;
     config.client_id = client_id; // open() copies it
     bool is_open = guard->info->plain->open(&guard->trial, &config, &plain, why, sizeof why) == 0;
-    guard->handles += is_open;
+    if (is_open) {
+        guard->handles++;
+        guard->trial->negotiation.is_trial = true;
+    }
     uv_update_time(config.loop);
     uv_timer_start(&guard->timer, on_timer, is_open ? TRIAL_MS : 0, 0);
 }
