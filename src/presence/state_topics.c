@@ -86,7 +86,7 @@ void state_topics_refuse(struct name_register *names, struct register_entry *ent
         names->states.refused = entry;
         names->states.refused_ns = now_ns;
         names->states.is_refused_again = false;
-    } else if (names->states.refused == entry) {
+    } else {
         names->states.is_refused_again = true;
     }
 }

@@ -671,8 +671,9 @@ TEST(stopping_writer_does_not_wait_for_the_limit)
 
 CASE("R14: stuck states");
 
-// The repeat of a refused state waits behind all changes, which here take more than 10 s.
-TEST(state_is_stuck_only_after_a_second_refusal)
+// The repeat of a refused state waits behind all changes, which here take more than 10 s. So a
+// refusal of any other state counts too.
+TEST(state_is_stuck_only_after_a_second_refusal, .loops = 2)
 {
     struct name_register *names = open_crowd();
     struct register_entry *refused = register_find(names, "s0");
@@ -689,7 +690,7 @@ TEST(state_is_stuck_only_after_a_second_refusal)
     ck_assert(register_is_pending(names, refused, PENDING_STATE_REPEAT));
     ck_assert(!state_topics_are_stuck(names, agent.now_ns));
 
-    state_topics_refuse(names, refused, agent.now_ns);
+    state_topics_refuse(names, _i == 0 ? refused : register_find(names, "s1"), agent.now_ns);
     ck_assert(state_topics_are_stuck(names, agent.now_ns));
 }
 
