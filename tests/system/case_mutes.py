@@ -171,6 +171,7 @@ def muted_unseen_name_and_bad_input(world: World) -> None:
     agent = stored_agent(world, "a", "--expected", "spare")
     world.await_word(agent, "stored mutes are damaged")
     await_missing(world, agent, {"spare": "unseen"})
+    world.wait("a to list itself", 10, lambda: page(agent)["counts"]["online"] == 1)
     bodies: list[Any] = [True, {"names": []}, {"names": ["a", 1]}, {"names": ["a"], "for": "1h"}]
     bodies += [{"names": ["a"], "until": "2030-01-01T00:00:00Z"}, {"names": ["a"], "duration": 60}]
     for body in *bodies, {"names": ["k=v"] * 17}:
