@@ -297,7 +297,7 @@ struct name_register {
         // An entry whose state topic is pending since a refusal, or NULL.
         const struct register_entry *refused;
         int64_t refused_ns;
-        bool is_refused_again; // the broker has refused a state since then
+        bool is_refused_again; // the broker has also refused a state much later
     } states;                  // for state_topics.c
     struct {
         uint32_t count; // the caller resets this count

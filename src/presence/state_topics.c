@@ -86,8 +86,8 @@ void state_topics_refuse(struct name_register *names, struct register_entry *ent
         names->states.refused = entry;
         names->states.refused_ns = now_ns;
         names->states.is_refused_again = false;
-    } else {
-        names->states.is_refused_again = true;
+    } else if (now_ns - names->states.refused_ns >= PACE_STUCK_S * NS_PER_S / 2) {
+        names->states.is_refused_again = true; // earlier refusals may belong to the same burst
     }
 }
 
@@ -162,8 +162,8 @@ void state_topics_hand_over(struct name_register *names)
 
 bool state_topics_are_stuck(const struct name_register *names, int64_t now_ns)
 {
-    // The broker may refuse one name's topic, and accept all others. A single refusal does not show
-    // that, because the repeat may wait long behind the changes of a large fleet.
+    // The broker may refuse one name's topic, and accept all others. One burst of refusals does not
+    // show that, because the repeat may wait long behind the changes of a large fleet.
     if (names->states.refused != NULL && names->states.is_refused_again &&
         now_ns - names->states.refused_ns >= PACE_STUCK_S * NS_PER_S) {
         return true;

@@ -672,13 +672,14 @@ TEST(stopping_writer_does_not_wait_for_the_limit)
 CASE("R14: stuck states");
 
 // The repeat of a refused state waits behind all changes, which here take more than 10 s. So a
-// refusal of any other state counts too.
-TEST(state_is_stuck_only_after_a_second_refusal, .loops = 2)
+// refusal of any other state counts too, unless it belongs to the same burst.
+TEST(state_is_stuck_only_after_a_later_refusal, .loops = 2)
 {
     struct name_register *names = open_crowd();
     struct register_entry *refused = register_find(names, "s0");
     count_states(4000);
     state_topics_refuse(names, refused, agent.now_ns);
+    state_topics_refuse(names, register_find(names, "s2"), agent.now_ns);
     for (int second = 0; second < 11; second++) {
         FOR_ENTRIES (entry, names) {
             if (entry != refused) {
