@@ -108,7 +108,7 @@ def check_no_grave_phrase(nodes: Sequence[Node], awaited: Sequence[str]) -> None
             if GRAVE.search(line) and PREFIX.match(line):
                 check(
                     any(re.search(pattern, line, re.IGNORECASE) for pattern in awaited),
-                    f"{node.name} has logged a grave phrase that the case does not await: {line}",
+                    f"{node.name} has logged a grave phrase that the case does not await with await_word(): {line}",
                 )
 
 
