@@ -118,6 +118,13 @@ TEST(numeric_session_equals_its_text)
     ck_assert_uint_eq(report.message.session, session);
 }
 
+TEST(unreadable_age_is_unknown)
+{
+    ck_assert_pstr_eq(parse("{'uptime':-5}", NULL), NULL);
+    ck_assert_uint_eq(report.message.ages.uptime_s, 0);
+    expect_details("{'skipped':['uptime']}");
+}
+
 TEST(tags_that_outgrow_the_row_are_skipped)
 {
     char payload[REPORT_MAX_BYTES + 1];
