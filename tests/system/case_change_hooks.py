@@ -142,7 +142,22 @@ def hook_beyond_the_journal_gets_the_state(world: World) -> None:
     world.await_word(start_keeper(world, *options), "no longer has all joins and leaves for hook 1")
     world.wait("both states", 10, lambda: len(hook.taken) == 2)
     check((hook.members("join"), hook.members("leave")) == (["x"], ["y"]), hook.taken)
-    check(all(body["initial"] for body in hook.taken), hook.taken)
+    check(all(body["initial"] and "id" not in body for body in hook.taken), hook.taken)
+
+
+@case(seconds=5, timing=TOLERANT)
+def failing_webhook_delays_no_successor(world: World) -> None:
+    """A leader does not keep its lease for an `unsteady` webhook that waits for a retry."""
+    hook = Webhook(world)
+    definition = json.dumps({"event": "unsteady", "http": hook.url, "timeout": 60})
+    old = start_agent(world, "a", "--on", definition)
+    world.await_event("steady", 10, node=old)
+    new = world.node("b")
+    world.await_event("join", 10, node=old)
+    hook.status, hook.retry_after = 503, 60
+    check(ctl(old, "disable").returncode == 0, "the node is not disabled")
+    world.await_event("steady", 10, node=new)
+    check(hook.refused, "the successor has started before the hook's first attempt")
 
 
 @case(seconds=5, timing=TOLERANT, long_lease=True)

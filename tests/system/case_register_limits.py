@@ -159,12 +159,55 @@ def state_topic_has_the_tags_that_fit(world):
     world.wait("the tags", 10, lambda: states.heard and b"south" in states.heard[-1].payload)
     state = states.heard[-1].payload
     check(json.loads(state)["tags"] == {"site": "south"} and len(state) <= 1024, f"the state is {state}")
+    tags = {"note": "x" * (1024 - len(state) - len('"note": "", ')), "site": "south"}
+    report(topic.tap, "s", tags=tags)
+    world.wait("a state of the largest size", 10, lambda: len(states.heard[-1].payload) == 1024)
     agent.terminate()
     agent.wait(15)
     shutil.rmtree(world.dir / "a")
     (station,) = stations(start_keeper(world, "--leave-after", "0"))["stations"]
-    check(station["tags"] == {"site": "south"}, f"the new agent has {station}")
+    check(station["tags"] == tags, f"the new agent has {station}")
     topic.expect_nothing()
+
+
+@case(seconds=6, timing=TOLERANT, long_lease=True)
+def forgotten_station_loses_its_tags(world):
+    """A station keeps its tags over the shortest absence, which its join reports. A forgotten name loses them."""
+    world.start_broker()
+    topic, agent = Subscriber(world, stations=True), start_keeper(world, "--leave-after", "0")
+    for fields in {"tags": {"site": "south"}}, {}:
+        report(topic.tap, "s", **fields)
+        (join,) = topic.expect("join", "s")
+        report(topic.tap, "s", gone="lost")
+        topic.expect("leave", "s")
+    check(join["absent"] >= 1 and stations(agent)["stations"][0]["tags"] == {"site": "south"}, join)
+    rows = world.tap("actor/g/register")
+    check(api.ask(agent.socket, "/v1/groups/g/forget", "POST", {"name": "s"})[0] == 200, "s is not forgotten")
+    world.wait("the name's mark", 10, lambda: any(b"forgotten" in heard.payload for heard in list(rows.heard)))
+    report(topic.tap, "s")
+    world.wait("the new station", 10, lambda: stations(agent)["counts"]["online"] == 1)
+    check(not stations(agent)["stations"][0].get("tags"), stations(agent))
+
+
+@case(seconds=5, timing=TOLERANT, long_lease=True)
+def later_announcements_reach_the_register(world):
+    """Each agent of release 0.7.0 gets one warning. A member that turns out to be a station is no longer listed."""
+    world.start_broker()
+    tap, agent = world.tap("actor/@/+", "actor/g/members"), world.node("a", "--topics", "members")
+    world.await_event("link-up", 5, node=agent)
+    world.group("bc", "--topics", "none")
+
+    def await_list(names):
+        world.wait(f"the list {names}", 10, lambda: [
+            sorted(json.loads(heard.payload)["members"]) for heard in tap.on("actor/g/members")[-1:]] == [names])
+
+    await_list(["a", "b", "c"])
+    for name, key in ("b", "one"), ("b", "two"), ("c", "one"), ("c", "actord-station"):
+        about = json.loads(tap.on(f"actor/@/{name}")[0].payload) | {"version": "0.7.0", "tags": {key: "1"}}
+        tap.publish(f"actor/@/{name}", json.dumps(about).encode())
+    await_list(["a", "b"])
+    world.await_word(agent, "the agent c runs release 0.7.0 or older")
+    check(sum("the agent b runs release 0.7.0" in line for line in agent.log) == 1, agent.log)
 
 
 @case(seconds=20, timing=TOLERANT, long_lease=True)

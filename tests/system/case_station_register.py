@@ -211,17 +211,24 @@ def denied_reports_reach_the_verdict(world: World) -> None:
     check(not agent.said("denie|not authorized"), "the ACL lacks a topic")
 
 
-@case(seconds=10, timing=TOLERANT, long_lease=True)
+@case(seconds=12, timing=TOLERANT, long_lease=True)
 def retained_will_counts_at_the_start(world: World) -> None:
-    """A watched device that has died before the agent's start leaves. As a member, it is no longer missing."""
+    """A watched device that has died before the agent's start leaves. It is missing as what it was last."""
     world.start_broker()
     topic = Subscriber(world, stations=True)
     topic.tap.publish("x/status", b"offline", retain=True)
     agent = start_keeper(world, "--leave-after", "0", "--watch", "+/status", "--watch", "tele/+/LWT")
     topic.expect("leave", "x")
-    world.node("x")
+    member = world.node("x")
     read_state(world, "x", "online")
     check(stations(agent)["counts"]["offline"] == 0, "the member counts as a missing station")
+    member.kill()
+    read_state(world, "x", "offline")
+    report(topic.tap, "x", **{"for": 4})
+    topic.expect("join", "x")
+    topic.expect("leave", "x")
+    members = api.ask(agent.socket, "/v1/groups/g/names?members=1")[1]["names"]
+    check([row["name"] for row in members] == ["a"], f"the station counts as a member: {members}")
 
 
 @case(seconds=3)
