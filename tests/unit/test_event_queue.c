@@ -5,6 +5,7 @@
 #include "harness/test.h"
 #include "lib/link/event_queue.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +19,9 @@ static void set_up(void)
 
 static void tear_down(void)
 {
+    int fd = event_queue_fd(&event_queue);
     event_queue_close(&event_queue);
+    ck_assert_int_eq(fcntl(fd, F_GETFD), -1);
 }
 
 static void push(const char *group, enum actor_event_type type, int64_t until_ns)

@@ -6,9 +6,11 @@
 #include "asyncactor/voting.h"
 #include "base/util/hash.h"
 #include "harness/test.h"
+#include "lib/group/group.h"
 #include "lib/link/link.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -53,9 +55,11 @@ static struct packet {
 static size_t queued;
 static char requests[TEXT_MAX]; // for metadata, on a topic or in a packet that is not encrypted
 static const char *lost_text;   // the bus loses each packet that contains this text
+static size_t lost_above;       // and each that is longer
 static int64_t now_ns;
 static uint64_t seed;
 static int key_fd;
+static size_t fds_before;
 
 // --- Replacements of libc's functions, for the library too ---------------------------------------
 
@@ -213,6 +217,7 @@ static void deliver(const struct packet *packet)
     }
 
     bool is_lost = lost_text && memmem(packet->bytes, packet->len, lost_text, strlen(lost_text));
+    is_lost = is_lost || packet->len > lost_above;
     for (struct host *node = nodes; node < nodes + NODES && !is_lost; node++) {
         if (node->ports[from->bus].is_up) {
             deliver_to(&node->ports[from->bus], packet);
@@ -254,7 +259,11 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
 {
     struct host *node = context;
     const char *who = event->member != NULL ? event->member : event->url;
-    (void)actor;
+    if (event->type == ACTOR_EVENT_LEAVE) {
+        char leader[NAME_MAX_BYTES + 1];
+        actor_steady_leader(actor, leader, sizeof leader);
+        ck_assert_str_ne(leader, event->member);
+    }
     APPEND(node->events, "%s %s %s%s%s\n", actor_event_name(event->type), who != NULL ? who : "-",
            event->reason != NULL ? event->reason : "-", event->again ? " again" : "",
            event->is_tentative ? " tentative" : "");
@@ -272,8 +281,20 @@ static int count(const char *text, const char *part)
     return found != NULL ? 1 + count(found + 1, part) : 0;
 }
 
+static size_t count_fds(void)
+{
+    glob_t found;
+    ck_assert_int_eq(glob("/proc/self/fd/*", 0, NULL, &found), 0);
+    size_t total = found.gl_pathc;
+    globfree(&found);
+    return total;
+}
+
 static void set_up(void)
 {
+    uv_default_loop(); // libuv's first loop opens descriptors for the whole process
+    fds_before = count_fds();
+    lost_above = SIZE_MAX;
     now_ns = 1000 * NS_PER_S;
     seed = queued = 0;
     lost_text = NULL;
@@ -298,6 +319,7 @@ static void tear_down(void)
         actor_link_config_free(node->link_config);
     }
     close(key_fd);
+    ck_assert_uint_eq(count_fds(), fds_before);
 }
 
 // Connects the node, which joins the group only then, and lets some time pass.
@@ -393,15 +415,59 @@ TEST(missing_metadata_is_requested_up_to_three_times, .loops = 4)
     ck_assert_int_eq(has_metadata(b, "a"), _i >= 2);
 }
 
+TEST(encrypted_group_requests_missing_metadata_too)
+{
+    char text[201] = "";
+    lost_above = sizeof text;
+    actor_link_config_set_tag(a->link_config, "k", memset(text, 'x', sizeof text - 1));
+    start(a, SEALED, 30);
+    start(b, SEALED, 3);
+    ck_assert(!has_metadata(b, "a"));
+    lost_above = SIZE_MAX;
+    run_for(5);
+    ck_assert(has_metadata(b, "a"));
+}
+
+// A transport may repeat its test packet, which must not count as a replay.
+TEST(encrypted_test_packets_are_ignored)
+{
+    char packet[MESSAGE_MAX_BYTES];
+    start(a, SEALED, 30);
+    start(b, SEALED, 30);
+    for (int i = 0; i < 2; i++) {
+        const char *channel = i == 0 ? "default" : b->actor->views;
+        size_t len = HOST(&b->ports[0], greeting, channel, packet);
+        port_send(&b->ports[0], channel, packet, len);
+        port_send(&b->ports[0], channel, packet, len);
+    }
+    run_for(1);
+    for (unsigned reason = 0; reason < actor_drop_reasons(); reason++) {
+        ck_assert_uint_eq(actor_dropped(a->actor, reason), 0);
+    }
+}
+
 // Rule K6: the transport's report is not authenticated. Only in run 1 is it true.
 TEST(reported_loss_in_an_encrypted_group_is_verified, .loops = 2)
 {
+    start(b, SEALED, 30); // the steady leader
     start(a, SEALED, 30);
-    start(b, SEALED, 30);
     b->ports[0].is_up = _i == 0;
     HOST(&a->ports[0], peer, NULL, &(struct actor_transport_peer){.name = "b"});
     run_for(5);
     ASSERT_COUNT(a->events, "leave b lost\n", _i);
+}
+
+// The time for a response does not run while the broker has not acknowledged the challenge.
+TEST(stalled_broker_does_not_confirm_a_reported_loss)
+{
+    start(a, SEALED, 30);
+    start(b, SEALED, 30);
+    a->ports[0].is_up = false;
+    HOST(&a->ports[0], peer, NULL, &(struct actor_transport_peer){.name = "b"});
+    run_for(3);
+    a->ports[0].is_up = true;
+    run_for(10);
+    ASSERT_COUNT(a->events, "leave b", 0);
 }
 
 // Rule L3. All errors but the first also occur when only the other nodes are dead.
@@ -423,9 +489,10 @@ TEST(voter_that_loses_its_partner_leads_only_with_the_witness, .loops = 2)
         start(node, BROKER, 30);
     }
     assert_group(b, "a", 2);
-    HOST(&a->ports[WITNESS], probed, "no route", false);
-    HOST(&a->ports[WITNESS], probed, "no route", false);
-    ck_assert_str_eq(a->warnings, "default: cannot reach the witness bus://h:1: no route\n");
+    for (int i = 0; i < 2; i++) { // the result allows a move to another address (rule U7)
+        ck_assert(HOST(&a->ports[WITNESS], probed, "no route", false));
+        ck_assert_str_eq(a->warnings, "default: cannot reach the witness bus://h:1: no route\n");
+    }
 
     a->ports[0].is_up = false;
     a->ports[WITNESS].error = -EIO;
@@ -433,6 +500,7 @@ TEST(voter_that_loses_its_partner_leads_only_with_the_witness, .loops = 2)
     run_for(30);
     ck_assert_int_eq(actor_steady_until(a->actor), 0);
     ck_assert_int_eq(actor_steady_until(b->actor) > 0, _i);
+    ck_assert(!HOST(&b->ports[WITNESS], probed, "no route", false));
 }
 
 static const struct {
@@ -463,4 +531,20 @@ TEST(program_gets_one_warning_for_a_mistake, .loops = sizeof mistakes / sizeof *
     run_for(40);
     ASSERT_COUNT(b->warnings, "\n", _i > 0);
     ck_assert_msg(strstr(b->warnings, mistakes[_i].warning) != NULL, "%s", b->warnings);
+}
+
+static void disable_on_log(void *context, enum actor_log_level level, const char *line)
+{
+    on_log(context, level, line);
+    actor_disable(a->actor);
+}
+
+TEST(line_of_the_transport_reaches_the_log_callback_whose_request_runs_at_once)
+{
+    actor_link_config_set_log(a->link_config, ACTOR_LOG_WARNING, disable_on_log, a);
+    start(a, BROKER, 30);
+    HOST(&a->ports[0], log, ACTOR_LOG_WARNING, "100%s");
+    ck_assert_str_eq(a->warnings, "100%s\n");
+    actor_link_dispatch(a->link);
+    ASSERT_COUNT(a->events, "unsteady", 1);
 }
