@@ -142,6 +142,8 @@ TEST(main_address_follows_the_default_route)
     network_run("ip route replace default dev eth0");
     RUN_LINKS_UNTIL(is_main_address("10.77.0.1"));
     ck_assert_int_eq(joins, NODES);
+    network_run("ip link set eth0 down"); // the route goes too, and only one interface is left
+    RUN_LINKS_UNTIL(is_main_address("10.78.0.1"));
 }
 
 FIXTURE(.set_up = set_up_with_eth1, .tear_down = tear_down, .timeout_s = 60);
@@ -153,6 +155,9 @@ TEST(main_address_follows_the_chosen_interface)
     RUN_LINKS_UNTIL(joins == NODES && is_main_address("10.78.0.1"));
     network_run("ip address del 10.78.0.1/24 dev eth1");
     RUN_LINKS_UNTIL(is_main_address("fd78::1"));
+    network_run("ip address del fd78::1/64 dev eth1");
+    RUN_LINKS_UNTIL(!is_announced("fd78::1"));
+    ck_assert(!is_main_address("fe80::1")); // a link-local address is of no use to other hosts
     network_run("ip address add 10.79.0.1/24 dev eth1");
     RUN_LINKS_UNTIL(is_main_address("10.79.0.1"));
 }

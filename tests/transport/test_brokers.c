@@ -312,6 +312,10 @@ TEST(broker_without_qos_1_gets_no_qos_1_publish)
     ck_assert_int_eq(fake.qos1, 0);
     hosts_run_for(2500);
     ck_assert_int_eq(a.downs, 0);
+
+    fake.withheld = "actor/g"; // a silent topic is noticed without a PUBACK too
+    host_say(&a, "g", "beacon");
+    RUN_UNTIL(contains(a.reasons, "does not deliver them"), 10000 + SOON_MS);
 }
 
 // The first connection ends with a publish in flight, which must not count against the second.

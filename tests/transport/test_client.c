@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tests the MQTT client of client.h, which a program uses beside its link, on a real mosquitto.
 #include "asyncactor/client.h"
+#include "asyncactor/member.h"
 #include "base/os/clock.h"
 #include "harness/test.h"
 #include "mosquitto.h"
@@ -138,6 +139,13 @@ TEST(request_is_proven_only_by_its_answer)
     ck_assert(actor_client_proven(a.client) < asked_ns);
     mosquitto_signal(&broker, SIGCONT);
     RUN(a, actor_client_proven(a.client) >= asked_ns && actor_link_proven(a.link) >= asked_ns);
+}
+
+TEST(battery_device_reports_to_the_given_broker)
+{
+    char url[64];
+    snprintf(url, sizeof url, "mqtt://127.0.0.1:%d", broker.port);
+    ck_assert_int_eq(actor_report_asleep(url, "g", "sensor", 60, DEADLINE_S), ACTOR_OK);
 }
 
 TEST(denied_and_invalid_topics_are_reported)

@@ -130,6 +130,15 @@ TEST(unanswered_subscription_takes_the_link_down_after_10_s)
     RUN_UNTIL(a.is_up, SOON_MS);
 }
 
+TEST(unanswered_subscription_of_a_later_group_takes_the_link_down)
+{
+    come_up(false);
+    fake.is_mute_sub = true;
+    host_join(&a, "later");
+    RUN_UNTIL(a.downs == 1, 10000 + SOON_MS);
+    ck_assert_str_eq(a.reason, "the broker does not acknowledge subscriptions");
+}
+
 // Writes a line into the host's log for each result of a subscription.
 static void on_client_event(void *context, const struct actor_client_event *event)
 {
@@ -291,6 +300,26 @@ TEST(topic_that_ends_two_connections_is_left_alone, .loops = 2)
     ck_assert_int_eq(a.downs, !is_urgent);
 }
 
+// Two trials end after the message, but a restart of the broker lies between them.
+TEST(restart_of_the_broker_clears_the_suspicion_of_a_topic)
+{
+    fake.mute_topic = EVENTS;
+    come_up(true);
+    fake.published = 0;
+    ck_assert_int_eq(host_publish(&a, EVENTS, "{}", false), 0);
+    for (int trial = 1; trial <= 3; trial++) {
+        RUN_UNTIL(fake.connections > trial && strcmp(fake.payload, "{}") == 0, SOON_MS);
+        fake.payload[0] = '\0';
+        if (trial == 2) {
+            fake_broker_drop_oldest(&fake);
+        } else {
+            fake_broker_drop(&fake);
+        }
+    }
+    fake.mute_topic = NULL;
+    RUN_UNTIL(delivery(EVENTS) == ACTOR_DELIVERY_ACCEPTED, SOON_MS);
+}
+
 // A node that no longer receives sends its will itself. With `hold`, its record stays (rule L6).
 TEST(silent_group_topic_clears_the_record_unless_the_link_holds, .loops = 2)
 {
@@ -387,4 +416,16 @@ TEST(login_is_tested_before_the_link_comes_up, .loops = COUNT(logins))
     ck_assert_int_eq(deliver(EVENTS), ACTOR_DELIVERY_ACCEPTED);
     ck_assert_int_eq(fake.connections, connections + logins[_i].trials);
     ck_assert_int_eq(a.downs, 0);
+
+    static const char *const no_filters[] = {NULL};
+    struct host client;
+    host_prepare(&client, &transport_mqtt, "client");
+    client.config.address = a.config.address;
+    client.config.port = fake.port;
+    client.opener = open_client;
+    plain = (struct plain_config){.filters = no_filters, .first = a.transport};
+    host_open(&client);
+    RUN_UNTIL(client.ups + client.downs > 0, SOON_MS);
+    ck_assert_int_eq(contains(client.reasons, "one connection for each login"), fake.evicts);
+    host_stop(&client);
 }

@@ -241,6 +241,21 @@ TEST(failed_lookup_matters_only_until_the_name_has_had_an_address)
     ck_assert_int_eq(probes.failures, 1);
 }
 
+// The first probe follows the login, and the server is gone by then.
+TEST(address_of_a_login_counts_for_a_move)
+{
+    struct fake_broker second;
+    fake_broker_start_at(&second, &a.loop, "127.0.0.2", fake.port);
+    host_open(&a);
+    host_join(&a, "g");
+    RUN_UNTIL(a.is_up, SOON_MS);
+    fake_broker_stop(&fake);
+    address_of_name = "127.0.0.2";
+    RUN_UNTIL(probes.moves == 1, 4 * PERIOD_MS);
+    fake_broker_stop(&second);
+    hosts_turn(0);
+}
+
 // The name moves to a second server. The old one works on, except in the last run.
 TEST(working_address_is_left_only_after_three_probes_and_if_the_host_agrees, .loops = 3)
 {
