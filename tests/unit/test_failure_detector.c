@@ -450,6 +450,18 @@ TEST(h4_member_dropped_by_a_lone_turn_holder_can_rejoin_at_once)
     expect_line(s, "join x returned");
 }
 
+// a is away, and so keeps its position before x in the member list.
+TEST(d2_absent_member_does_not_keep_a_silent_one_from_expiring)
+{
+    script_config(s)->has_roster = true;
+    script_show_members(s);
+    join(s, "ax", hear_ping, 0, "x m");
+    hear_view(s, 7, "x", false, "a x m");
+    hear_left_for(s, "a", 600);
+    at(s, 90);
+    expect_line(s, "leave x expired");
+}
+
 TEST(h4_expired_member_returns_with_its_next_message)
 {
     let_z_miss_its_turns(0);

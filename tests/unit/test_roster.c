@@ -791,13 +791,18 @@ TEST(s2_omitted_node_takes_no_index_and_introduces_itself)
               "20.000 > vers\n");
 }
 
-TEST(s2_listed_node_counts_as_a_member_before_its_first_message)
+TEST(s2_listed_node_counts_as_a_member_before_its_first_message, .loops = 2)
 {
     given_a_and_b_at_18();
     hear_view(s, 7, "a", true, "z a m b");
     expect(s, "18.000   S1: a\n"
               "18.000 settled 3/4 7 by a: z a m b\n");
-    hear_vers(s, "z", 5); // this is no change, because the list has named z
+    // Neither message is a change, because the list has named z.
+    if (_i == 0) {
+        hear_vers(s, "z", 5);
+    } else {
+        hear_ping(s, 0, "z a b");
+    }
     ck_assert(strstr(transcript(s), "settling") == NULL);
 }
 

@@ -396,6 +396,21 @@ TEST(leader_connects_when_votes_are_a_quarter_gap_overdue)
     expect_line(s, "witness connect");
 }
 
+// No vote is overdue for a heartbeat that was never sent, however many have come before it.
+TEST(stalled_leader_leaves_the_witness_to_its_deputy)
+{
+    leads("ma");
+    for (int tenths = 61; tenths <= 600; tenths++) {
+        at(s, tenths / 10.0);
+        hear(vote_of("a", sent_seq(s)));
+    }
+    forget(s);
+    sleep_until(s, 61.4);
+    at(s, 61.5);
+    ck_assert(!happened("witness connect"));
+    ck_assert(steady_until(s) > 0);
+}
+
 TEST(deputy_connects_unless_the_leader_needs_the_witness)
 {
     start("ma");
