@@ -43,7 +43,8 @@ struct events {
 static struct {
     struct events emitted, published;
     int requests, messages, items[ITEM_TYPES], rows_of_x;
-    struct member_tell message; // each of these three is the last one
+    uint64_t claim_before_event; // in the last row of "x" that was sent before the last event
+    struct member_tell message;  // each of these three is the last one
     struct wire_row row_of_x;
     uint8_t digest[DIGEST_BYTES];
 } seen;
@@ -69,6 +70,7 @@ static void publish(void *context, const struct change *change)
 {
     (void)context;
     note(&seen.published, change);
+    seen.claim_before_event = seen.row_of_x.row.topic.claim.id;
 }
 
 static void request_ack(void *context)
@@ -709,7 +711,8 @@ TEST(agent_waits_for_those_before_it_and_publishes_a_gap_after_its_claim, .loops
     }
     ck_assert_str_eq(seen.published.text, "-x:lost ");
     ck_assert_int_eq(seen.published.last.time.ms, left_ms);
-    ck_assert(seen.published.last.id == seen.row_of_x.row.topic.claim.id);
+    ck_assert(seen.published.last.id == seen.claim_before_event);
+    ck_assert_int_eq(seen.message.bytes[FLAGS_AT] & HAS_MORE, 0);
 }
 
 TEST(wait_begins_again_when_another_agent_makes_progress, .loops = 2)
@@ -824,10 +827,24 @@ TEST(completed_claim_has_the_identifier_reason_and_time_of_the_claimant, .loops 
     ck_assert(seen.published.last.id == 42 && seen.published.last.time.ms == left_ms);
 }
 
+// The broker may have lost the event, and another agent may have published later ones (rule T8).
+TEST(claim_from_before_an_interruption_is_neither_own_nor_fresh)
+{
+    settle();
+    facts->is_acked = false;
+    see("x", NAME_LOST);
+    wait_for(&seen.published.count);
+    reconnect_after(GAP);
+    facts->is_acked = true;
+    ck_assert_int_eq(wait_for(&seen.published.count), 3 * GAP);
+    run(GAP);
+    ck_assert(seen.row_of_x.row.topic.claim.id == 0 && !seen.row_of_x.is_confirmed);
+}
+
 static const struct {
     const char *peer; // a publishing agent
     int leave_after;
-    bool has_peer_left, sleeps, is_unordered, is_disconnected;
+    bool has_peer_left, has_x_returned, sleeps, is_unordered, is_disconnected;
     const char *events;
 } stops[] = {
     {.events = "+y:new -m:left "},
@@ -836,6 +853,7 @@ static const struct {
     {.is_disconnected = true, .events = ""},
     {"n", .events = "+y:new -m:left "},
     {"a", .events = "-m:left "},
+    {"a", .has_x_returned = true, .events = "-m:left "},
     {"a", .has_peer_left = true, .events = "-a:left +y:new -m:left "},
     {"n", .leave_after = LEAVE_AFTER, .events = "+y:new "},
     {"n", .is_unordered = true, .events = ""},
@@ -851,6 +869,10 @@ TEST(stopping_agent_publishes_what_no_other_can, .loops = ROWS(stops))
     }
     if (stops[_i].has_peer_left) {
         see(stops[_i].peer, NAME_LEFT);
+    }
+    if (stops[_i].has_x_returned) {
+        see("x", NAME_LEFT);
+        see("x", NAME_RETURNED);
     }
     facts->is_connected = !stops[_i].is_disconnected;
     see("y", NAME_NEW);
@@ -935,6 +957,20 @@ TEST(stopping_agent_sends_a_winner_without_waiting_if_it_has_a_link, .loops = 2)
     facts->is_linked = _i;
     step((struct member_input){.type = MEMBER_INPUT_STOP});
     ck_assert_int_eq(seen.rows_of_x, _i);
+}
+
+// The other digest differs only in a bucket in which "m" has no row, so no row is sent with it.
+TEST(response_to_a_digest_waits_for_the_agents_before_it)
+{
+    settle();
+    add_agent("a", PUBLISHER);
+    reconnect_after(GAP);
+    wait_for(&seen.items[REQUEST]);
+    run(GAP);
+    ck_assert_mem_eq(seen.digest + 4, "\0\0\0", 4);
+    seen.digest[4] = 1;
+    receive("a", PUBLISHER, 0, REQUEST, seen.digest, DIGEST_BYTES);
+    ck_assert_int_eq(wait_for(&seen.items[RESPONSE]), 3 * GAP / 4);
 }
 
 TEST(digests_begin_half_a_gap_after_an_interruption_and_become_rare, .loops = 2)
