@@ -749,12 +749,13 @@ TEST(link_waits_for_the_streams_of_joined_groups_only)
 }
 
 // A restarted agent counts its Lamport time from the start. The queued packets are outdated by
-// then.
+// then. The attempts become rarer, although the lost connection has lasted long.
 TEST(link_starts_afresh_within_2_s_of_the_agents_return)
 {
     struct host a;
     struct fake_agent fake;
     start_fake(&a, &fake);
+    hosts_run_for(6000);
     fake_agent_send_event(&fake, "actor.g", 100, "before");
     send_many(&a, 150);
     settle(&a);
