@@ -20,6 +20,7 @@
 #include <errno.h>
 #include <netdb.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -696,6 +697,40 @@ TEST(orderly_close_waits_for_the_confirmation_of_the_goodbye, .loops = 2)
     stop_fake(&a, &fake);
 }
 
+static void shrink_buffers(uv_handle_t *handle, void *context)
+{
+    (void)context;
+    if (handle->type == UV_TCP) {
+        uv_send_buffer_size(handle, &(int){4096});
+        uv_recv_buffer_size(handle, &(int){4096});
+    }
+}
+
+static bool is_sigpipe_blocked(void)
+{
+    sigset_t blocked;
+    ck_assert_int_eq(pthread_sigmask(SIG_BLOCK, NULL, &blocked), 0);
+    return sigismember(&blocked, SIGPIPE) == 1;
+}
+
+// The agent reads nothing, so the socket takes only a part of the queue.
+TEST(sigpipe_is_blocked_only_while_a_write_is_incomplete)
+{
+    struct host a;
+    struct fake_agent fake;
+    start_without_pings(&a, &fake);
+    uv_read_stop((uv_stream_t *)fake.last);
+    uv_walk(&a.loop, shrink_buffers, NULL);
+    for (int i = 0; i < 250; i++) {
+        ck_assert_int_eq(host_send(&a, "g", (const char[440]){0}, 440), 0);
+    }
+    host_close(&a, true);
+    RUN_UNTIL(is_sigpipe_blocked(), SOON_MS);
+    RUN_UNTIL(a.closeds == 1, SOON_MS);
+    ck_assert(!is_sigpipe_blocked());
+    stop_fake(&a, &fake);
+}
+
 TEST(overflow_of_the_send_queue_is_logged_and_the_link_stays_up)
 {
     struct host a;
@@ -727,6 +762,23 @@ TEST(idle_link_pings_the_agent_and_detects_its_silence)
     fake.ignored = "stop";
     RUN_UNTIL(a.downs == 1, 2000);
     ck_assert_str_eq(a.reasons, "the Serf agent does not answer\n");
+    stop_fake(&a, &fake);
+}
+
+// An event between two pings postpones the second one. The test counts the starts of timers,
+// because libuv may run a timer that is always due many times in one iteration of the loop.
+TEST(link_sleeps_until_a_postponed_ping)
+{
+    struct host a;
+    struct fake_agent fake;
+    start_fake(&a, &fake);
+    int requests = fake.requests;
+    RUN_UNTIL(fake.requests > requests, SOON_MS);
+    uint64_t timer_starts = a.loop.timer_counter;
+    hosts_run_for(200);
+    fake_agent_send_event(&fake, "actor.g", 1, "x");
+    RUN_UNTIL(fake.requests > requests + 1, SOON_MS);
+    ck_assert_uint_lt(a.loop.timer_counter - timer_starts, 50);
     stop_fake(&a, &fake);
 }
 

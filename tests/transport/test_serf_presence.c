@@ -110,13 +110,18 @@ TEST(close_completes_although_the_agent_ignores_the_tag_request)
     stop_fake(&a);
 }
 
-TEST(close_without_an_announcement_changes_no_tag)
+// The close has nothing to wait for, so it needs only a few iterations of the loop.
+TEST(close_without_an_announcement_is_immediate_and_changes_no_tag)
 {
     struct host a;
     start_fake(&a);
     await_list(1);
     host_close(&a, true);
-    RUN_UNTIL(a.closeds == 1, 400);
+    for (int i = 0; i < 10; i++) {
+        hosts_turn(0);
+    }
+    ck_assert_int_eq(a.closeds, 1);
+    RUN_UNTIL(fake.presence == NULL, SOON_MS);
     ck_assert_str_eq(fake.tag_changes, "");
     stop_fake(&a);
 }
