@@ -108,7 +108,7 @@ TEST(own_packet_is_filtered_after_leaving_and_joining_again)
 
 // --- The delays between attempts -----------------------------------------------------------------
 
-enum { BUSY = 0x89, BANNED = 0x8a };
+enum { NO_RESPONSE = 0, PROTOCOL_ERROR = 0x82, BUSY = 0x89, BANNED = 0x8a };
 
 static struct fake_broker fake;
 
@@ -143,14 +143,22 @@ static const struct {
     unsigned char refusal;
     int least, most; // attempts in the 30 s after the first 30 s
 } paces[] = {
-    {false, false, BUSY, 4, 8}, {false, false, BANNED, 4, 8}, // about every 5 s
-    {true, false, BUSY, 1, 2},                                // at most the keepalive
-    {true, true, BUSY, 4, 8},   {true, true, BANNED, 0, 2},   // as long as the refusal has lasted
+    {false, false, BUSY, 4, 8}, // about every 5 s
+    {false, false, BANNED, 4, 8},
+    {true, false, BUSY, 1, 2},           // at most the keepalive
+    {true, false, NO_RESPONSE, 1, 2},    // also before the other version is tried
+    {true, false, PROTOCOL_ERROR, 3, 6}, // the broker runs, so the two other wills follow at once
+    {true, true, BUSY, 4, 8},
+    {true, true, BANNED, 0, 2}, // as long as the refusal has lasted
 };
 
 TEST(metered_link_slows_down_until_it_is_told_of_a_change, .loops = sizeof paces / sizeof *paces)
 {
+    const struct fake_broker accepting = fake;
     fake.connack5[3] = paces[_i].refusal;
+    if (paces[_i].refusal == NO_RESPONSE) {
+        fake.connack5_len = fake.connack4_len = 0;
+    }
     open_at(fake.port);
     transport_mqtt_info.set_pace(a.transport, paces[_i].is_metered, paces[_i].is_urgent);
     count_attempts(30);
@@ -161,6 +169,8 @@ TEST(metered_link_slows_down_until_it_is_told_of_a_change, .loops = sizeof paces
     RUN_UNTIL(fake.connections > connections && fake.last == NULL, 90000);
     count_attempts(1);
     fake.connack5[3] = 0;
+    fake.connack5_len = accepting.connack5_len;
+    fake.connack4_len = accepting.connack4_len;
     transport_mqtt_info.retry(a.transport, true);
     RUN_UNTIL(a.is_up, RETURN_MS);
 }
