@@ -10,6 +10,9 @@
 #include "host.h"
 #include "network.h"
 
+#include <dlfcn.h>
+#include <errno.h>
+#include <ifaddrs.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +24,21 @@ static struct actor_link *links[NODES]; // a and b
 static struct actor *actors[NODES];
 static char bus[64];
 static int joins, leaves; // the events of both nodes together
+static bool is_listing_denied;
+
+// Replaces libc's function. A lack of descriptors would also make it fail, but would leave no
+// socket for finding a route either.
+// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
+int getifaddrs(struct ifaddrs **list)
+{
+    int (*real)(struct ifaddrs **);
+    if (is_listing_denied) {
+        errno = EACCES;
+        return -1;
+    }
+    *(void **)&real = dlsym(RTLD_NEXT, "getifaddrs");
+    return real(list);
+}
 
 static void on_event(void *context, struct actor *actor, const struct actor_event *event)
 {
@@ -50,6 +68,7 @@ static void start_node(int number)
 static void set_up(void)
 {
     network_set_up();
+    joins = leaves = 0;
     strcpy(bus, "/tmp/test-addresses-XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(bus));
     for (int i = 0; i < NODES; i++) {
@@ -144,6 +163,15 @@ TEST(main_address_follows_the_default_route)
     ck_assert_int_eq(joins, NODES);
     network_run("ip link set eth0 down"); // the route goes too, and only one interface is left
     RUN_LINKS_UNTIL(is_main_address("10.78.0.1"));
+}
+
+TEST(main_address_follows_the_route_if_interfaces_cannot_be_listed)
+{
+    RUN_LINKS_UNTIL(joins == NODES && is_announced("10.77.0.1"));
+    is_listing_denied = true;
+    network_run("ip route replace default dev eth1");
+    RUN_LINKS_UNTIL(is_main_address("10.78.0.1") && !is_announced("10.77.0.1"));
+    is_listing_denied = false;
 }
 
 FIXTURE(.set_up = set_up_with_eth1, .tear_down = tear_down, .timeout_s = 60);
