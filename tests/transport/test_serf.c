@@ -17,6 +17,7 @@
 #include "transports/transports.h"
 
 #include <arpa/inet.h>
+#include <dlfcn.h>
 #include <errno.h>
 #include <netdb.h>
 #include <pthread.h>
@@ -765,6 +766,17 @@ TEST(idle_link_pings_the_agent_and_detects_its_silence)
     stop_fake(&a, &fake);
 }
 
+static int timer_starts;
+
+// Replaces libuv's function, in order to count its calls.
+int uv_timer_start(uv_timer_t *handle, uv_timer_cb cb, uint64_t timeout, uint64_t repeat)
+{
+    int (*start)(uv_timer_t *, uv_timer_cb, uint64_t, uint64_t);
+    *(void **)&start = dlsym(RTLD_NEXT, "uv_timer_start");
+    timer_starts++;
+    return start(handle, cb, timeout, repeat);
+}
+
 // An event between two pings postpones the second one. The test counts the starts of timers,
 // because libuv may run a timer that is always due many times in one iteration of the loop.
 TEST(link_sleeps_until_a_postponed_ping)
@@ -774,11 +786,12 @@ TEST(link_sleeps_until_a_postponed_ping)
     start_fake(&a, &fake);
     int requests = fake.requests;
     RUN_UNTIL(fake.requests > requests, SOON_MS);
-    uint64_t timer_starts = a.loop.timer_counter;
+    timer_starts = 0;
     hosts_run_for(200);
     fake_agent_send_event(&fake, "actor.g", 1, "x");
     RUN_UNTIL(fake.requests > requests + 1, SOON_MS);
-    ck_assert_uint_lt(a.loop.timer_counter - timer_starts, 50);
+    ck_assert_int_gt(timer_starts, 0);
+    ck_assert_int_lt(timer_starts, 50);
     stop_fake(&a, &fake);
 }
 
