@@ -709,3 +709,33 @@ TEST(malformed_member_list_is_logged_and_the_link_stays_up,
     expect_presence_failure(&a, "the Serf agent sent a malformed member list");
     stop_fake(&a);
 }
+
+static bool refuses_large_block; // once
+
+// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
+void *__real_calloc(size_t count, size_t size);
+void *__wrap_calloc(size_t count, size_t size);
+
+void *__wrap_calloc(size_t count, size_t size)
+{
+    if (count * size > ABOUT_MAX && refuses_large_block) {
+        refuses_large_block = false;
+        return NULL;
+    }
+    return __real_calloc(count, size);
+}
+// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+
+// The connection for presence needs a large block, because it must hold a whole member list.
+TEST(connection_for_presence_is_retried_after_a_lack_of_memory)
+{
+    struct host a;
+    prepare_fake(&a);
+    set_tag(0, "agent", "actor/@/b", "{}");
+    host_open(&a);
+    RUN_UNTIL(fake.last != NULL, SOON_MS);
+    refuses_large_block = true;
+    expect_presence_failure(&a, "out of memory");
+    assert_notified(&a, "+b {}\n");
+    stop_fake(&a);
+}
