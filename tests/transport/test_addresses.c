@@ -10,7 +10,6 @@
 #include "host.h"
 #include "network.h"
 
-#include <dlfcn.h>
 #include <errno.h>
 #include <ifaddrs.h>
 #include <poll.h>
@@ -26,19 +25,21 @@ static char bus[64];
 static int joins, leaves; // the events of both nodes together
 static bool is_listing_denied;
 
-// Replaces libc's function. A lack of descriptors would also make it fail, but would leave no
-// socket for finding a route either.
-// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
-int getifaddrs(struct ifaddrs **list)
+// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
+int __real_getifaddrs(struct ifaddrs **list);
+int __wrap_getifaddrs(struct ifaddrs **list);
+
+// A lack of descriptors would also make it fail, but would leave no socket for finding a route
+// either.
+int __wrap_getifaddrs(struct ifaddrs **list)
 {
-    int (*real)(struct ifaddrs **);
     if (is_listing_denied) {
         errno = EACCES;
         return -1;
     }
-    *(void **)&real = dlsym(RTLD_NEXT, "getifaddrs");
-    return real(list);
+    return __real_getifaddrs(list);
 }
+// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 
 static void on_event(void *context, struct actor *actor, const struct actor_event *event)
 {

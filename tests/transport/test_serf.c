@@ -17,7 +17,6 @@
 #include "transports/transports.h"
 
 #include <arpa/inet.h>
-#include <dlfcn.h>
 #include <errno.h>
 #include <netdb.h>
 #include <pthread.h>
@@ -768,14 +767,16 @@ TEST(idle_link_pings_the_agent_and_detects_its_silence)
 
 static int timer_starts;
 
-// Replaces libuv's function, in order to count its calls.
-int uv_timer_start(uv_timer_t *handle, uv_timer_cb cb, uint64_t timeout, uint64_t repeat)
+// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
+int __real_uv_timer_start(uv_timer_t *handle, uv_timer_cb cb, uint64_t timeout, uint64_t repeat);
+int __wrap_uv_timer_start(uv_timer_t *handle, uv_timer_cb cb, uint64_t timeout, uint64_t repeat);
+
+int __wrap_uv_timer_start(uv_timer_t *handle, uv_timer_cb cb, uint64_t timeout, uint64_t repeat)
 {
-    int (*start)(uv_timer_t *, uv_timer_cb, uint64_t, uint64_t);
-    *(void **)&start = dlsym(RTLD_NEXT, "uv_timer_start");
     timer_starts++;
-    return start(handle, cb, timeout, repeat);
+    return __real_uv_timer_start(handle, cb, timeout, repeat);
 }
+// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 
 // An event between two pings postpones the second one. The test counts the starts of timers,
 // because libuv may run a timer that is always due many times in one iteration of the loop.
