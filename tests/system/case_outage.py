@@ -8,29 +8,67 @@ from case_udp import host_of, start_lan
 from cases import case
 from clock import check, check_duration, check_unless_stalled, now
 from ctl import ask, ctl, start_agent
-from service_group import await_leader, serve
-from world import STEADY, Timing, World
+from service_group import Service, await_leader, serve
+from world import STEADY, Node, Timing, World
 
 DEFAULTS = Timing(10.0, 1.5)
 LONG_TURNS = Timing(600.0, 0.5)  # no member can miss a turn
+CROWD_WAIT = 4.0  # the longest that eight packets cause (J1)
+
+
+def serve_with_key(world: World) -> tuple[Node, Node, Service]:
+    """Returns the leader, the follower and the running service of an encrypted pair."""
+    nodes = [start_agent(world, name, *key_options(world)) for name in "ab"]
+    first = world.await_event("steady", 15).node
+    leader, follower = sorted(nodes, key=lambda node: node is not first)
+    service = serve(world, [leader, follower])
+    world.wait("both members", 10, lambda: all(world.events("join", node=node) for node in nodes))
+    return leader, follower, service
+
+
+def check_job_undisturbed(world: World, leader: Node, service: Service, down: float, up: float) -> None:
+    check_unless_stalled(service.history() == [f"start {leader.name}"] and not world.events("unsteady"),
+                         f"the job was interrupted by an outage of {up - down:.2f} s: {service.history()}",
+                         DEFAULTS.gap / 2, down)
 
 
 @case(seconds=22, timing=DEFAULTS)
 def job_outlasts_broker_restart_with_key(world: World) -> None:
-    """No presence notification counts in an encrypted group, so a disconnection ends no role."""
+    """No presence notification counts in an encrypted group, so a disconnection ends no role.
+
+    The follower returns after the leader, which therefore cannot take it for a crowd (J1)."""
     broker = world.start_broker()
-    nodes = [start_agent(world, name, *key_options(world)) for name in "ab"]
-    leader = world.await_event("steady", 15).node
-    service = serve(world, sorted(nodes, key=lambda node: node is not leader))
-    world.wait("both members", 10, lambda: all(world.events("join", node=node) for node in nodes))
+    leader, follower, service = serve_with_key(world)
+    follower.freeze()
     down = broker.kill()
     world.await_event("link-down", 5, down, leader)
     broker.start()
     up = world.await_event("link-up", 5, down, leader).mono
+    follower.thaw()
+    world.await_event("link-up", 5, down, follower)
     world.await_event("steady", 10, after=up + 3 * DEFAULTS.gap)
-    check_unless_stalled(service.history() == [f"start {leader.name}"] and not world.events("unsteady"),
-                         f"the job was interrupted by an outage of {up - down:.2f} s: {service.history()}",
-                         DEFAULTS.gap / 2, down)
+    check_job_undisturbed(world, leader, service, down, up)
+
+
+@case(seconds=30, timing=DEFAULTS)
+def pair_with_key_returns_together(world: World) -> None:
+    """Either member may take the other for a crowd, and wait (J1). The role lasts until `until` even then (L9)."""
+    broker = world.start_broker()
+    leader, _, service = serve_with_key(world)
+    down = broker.kill()
+    world.await_event("link-down", 5, down, leader)
+    until = world.events("steady", node=leader)[-1]["until"]
+    listening = broker.start()
+    up = world.await_event("link-up", 5, down, leader).mono
+    check_unless_stalled(up - listening < CROWD_WAIT + 0.5, f"the leader returned after {up - listening:.2f} s",
+                         0.2, down)
+
+    later = world.await_event("steady", 10, after=up + 3 * DEFAULTS.gap).node
+    if up - down < 1:
+        check_job_undisturbed(world, leader, service, down, up)
+    check(all(event.mono >= until - 0.001 for event in world.events("unsteady")), f"the role ended before {until}")
+    world.wait("a running job", 5, lambda: service.history()[-1] == f"start {later.name}")
+    check(service.history()[1:] in ([], [f"stop {leader.name}", f"start {later.name}"]), service.history())
 
 
 @case(seconds=8, timing=LONG_TURNS)
