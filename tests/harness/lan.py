@@ -197,8 +197,9 @@ class Lan:
 
     def snoop(self) -> None:
         """The switch asks who has joined, and sends multicast nowhere else."""
+        # The bridge floods the first reports, and under IGMPv2 a host that sees another's omits its own.
         self.hub.ip(
-            f"link set br0 type bridge mcast_query_response_interval {SNOOP_CENTISECONDS}",
+            f"link set br0 type bridge mcast_igmp_version 3 mcast_query_response_interval {SNOOP_CENTISECONDS}",
             "link set br0 type bridge mcast_snooping 1 mcast_querier 1")
 
     def filter(self) -> None:

@@ -60,7 +60,7 @@ def ipv6_udp(world: World) -> None:
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
-@case(seconds=15, long_lease=True, partitioned=True)
+@case(seconds=15, long_lease=True, partitioned=True, real_clock="the kernel times IGMP's queries and reports")
 def snooping_switch_udp(world: World) -> None:
     """A switch that sends multicast only where somebody has joined, and no interface named: all
     lead, also after one was away."""
