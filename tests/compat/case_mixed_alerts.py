@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Agents of this build and of the previous release share a receiver of alerts. Needs MIXED=yes."""
 
+import itertools
 import json
 import os
 
@@ -13,6 +14,12 @@ from webhook_server import Webhook
 from world import STEADY
 
 OPTIONS = ("--stations", "--leave-after=0", "--alert-wait=1", "--alert-interval=1")
+
+
+def only_ends_unheard(last, body):
+    """Whether `body` is the one further message of AL13, which says nothing but that no name is unheard any longer."""
+    is_same = body["node"] == last["node"] and sorted(body["names"]) == sorted(last["names"])
+    return "unheard" in last and "unheard" not in body and is_same and not body["gone"] and not body["back"]
 
 
 class Alerts:
@@ -35,13 +42,19 @@ class Alerts:
         receivers = json.loads(path.read_text())["record"].values() if path.exists() else ()
         return any(entry["hash"] is not None and set(entry.get("names", ())) == self.missing for entry in receivers)
 
+    def found(self):
+        """After a restart, the quiet stations are unheard until they report, which they do at a random time."""
+        taken = list(self.chat.taken)
+        bodies = taken[:1] + [body for last, body in itertools.pairwise(taken) if not only_ends_unheard(last, body)]
+        return [(body["node"], body["gone"], body["back"], sorted(body["names"])) for body in bodies]
+
     def expect(self, sender, gone=(), back=()):
         """An agent that has stored the delivery has nothing left to send, so no repeat can follow."""
         self.missing = self.missing.union(gone).difference(back)
         self.expected.append((sender, list(gone), list(back), sorted(self.missing)))
-        self.world.wait(f"the alert {self.expected[-1]}", 20, lambda: len(self.chat.taken) >= len(self.expected))
+        self.world.wait(f"the alert {self.expected[-1]}", 20, lambda: len(self.found()) >= len(self.expected))
         self.world.wait("stored delivery on each agent", 20, lambda: all(map(self.has_stored_delivery, self.agents)))
-        found = [(body["node"], body["gone"], body["back"], sorted(body["names"])) for body in self.chat.taken]
+        found = self.found()
         check(found == self.expected, f"the alerts are {found}, not {self.expected}")
 
 
