@@ -19,7 +19,8 @@ OPTIONS = ("--stations", "--leave-after=0", "--alert-wait=1", "--alert-interval=
 def only_ends_unheard(last, body):
     """Whether `body` is the one further message of AL13, which says nothing but that no name is unheard any longer."""
     is_same = body["node"] == last["node"] and sorted(body["names"]) == sorted(last["names"])
-    return "unheard" in last and "unheard" not in body and is_same and not body["gone"] and not body["back"]
+    has_news = body["gone"] or body["back"] or "blind" in body
+    return "unheard" in last and "unheard" not in body and is_same and not has_news
 
 
 class Alerts:
@@ -49,7 +50,7 @@ class Alerts:
         return [(body["node"], body["gone"], body["back"], sorted(body["names"])) for body in bodies]
 
     def expect(self, sender, gone=(), back=()):
-        """An agent that has stored the delivery has nothing left to send, so no repeat can follow."""
+        """After a stored delivery, no repeat can follow, but only the further message of AL13."""
         self.missing = self.missing.union(gone).difference(back)
         self.expected.append((sender, list(gone), list(back), sorted(self.missing)))
         self.world.wait(f"the alert {self.expected[-1]}", 20, lambda: len(self.found()) >= len(self.expected))
