@@ -9,6 +9,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable, Iterable
 from typing import Any, TypeVar
@@ -21,14 +22,15 @@ import case_programs
 import case_units
 import manual
 import unit_files
-from case_stored_files import CONTENTS, MEMBERS, PEER_IP, PEER_NAME, start_unicast, store_records
+from case_stored_files import MEMBERS, PEER_IP, PEER_NAME, start_unicast, store_records
+from case_stored_formats import formats_in, sampled_formats
 from case_stored_journal import store_journal
 from case_stored_mutes import store_mutes
 from case_stored_registers import store_failed_start, store_registers
 from clock import check
 from ctl import ask, ctl, start_agent
 from processes import ACTORD, free_port
-from release import HERE, LIBRARY, LINK_FLAGS, RELEASES, SOURCE, Release, compile_c, execute, fields, outcome
+from release import HERE, LAST, LIBRARY, LINK_FLAGS, SOURCE, Release, compile_c, execute, fields, outcome
 from stored_cluster import administer, await_ready, start_member
 from world import TURN, World, side_by_side
 
@@ -38,6 +40,8 @@ PYTHON = ACTORD.parent / "python-venv/bin/python"
 PROGRAMS = ("actord", "actorctl", "actor-sim")
 # A new flag or command is recorded with the first of these arguments that the release accepts.
 ARGUMENTS = ("", "5", "a", "a,b,c", "secret", "127.0.0.1:8003", "mqtt://127.0.0.1", "udp", "5 key")
+# No recorder can produce these, so each release inherits them.
+INHERITED = ("*.conf", "actorctl/*", "programs/*")
 UNIT_KEYS = ("Type", "RestartPreventExitStatus", "User", "Group", "RuntimeDirectory", "StateDirectory", "WantedBy",
              "PartOf")
 CALLS_BEFORE_SNAPSHOT = (
@@ -72,8 +76,9 @@ def observe(count: int, part: Callable[[World, int], T]) -> list[T]:
     return [results[number] for number in range(count)]
 
 
-def earlier_words(name: str) -> set[str]:
-    return {word for release in RELEASES for row in release.rows(name) for word in row.split()}
+def known_words(pattern: str) -> set[str]:
+    names = [str(path.relative_to(LAST.dir)) for path in LAST.dir.glob(pattern)]
+    return {word for name in names for row in LAST.rows(name) for word in row.split()}
 
 
 # --- The library ---
@@ -144,18 +149,21 @@ def record_command_lines(world: World, release: Release) -> None:
     words = {program: sorted(case_programs.help_words(program)) for program in PROGRAMS}
     write(release, "help.txt", "The commands and flags that each program's help lists.",
           (" ".join([program, *names]) for program, names in words.items()))
-    case_programs.write_inputs(world, release)
-    known = earlier_words("flags.txt")
+    case_programs.write_inputs(world)
+    known = known_words("flags.txt")
     lines = [f"actord --check -t mqtt://127.0.0.1 {flag}" for flag in words["actord"] if flag not in known]
     lines += [f"actor-sim --seed 1 {flag}" for flag in words["actor-sim"] if flag not in known]
-    write(release, "flags.txt", "The new flags. Each line must end with status 0, or with the status before it.",
-          ["actord --check", *(row for line in lines for row in first_accepted(world, line))])
+    write(release, "flags.txt", "Command lines with the flags of actord and actor-sim. Each must end with status 0, "
+          "or with the status before it.",
+          [*LAST.rows("flags.txt"), *(row for line in lines for row in first_accepted(world, line))])
     a, _ = case_programs.start_agents(world)
-    known = earlier_words("actorctl.txt") | {"watch", "serve"}  # these do not end
+    known = known_words("actorctl/*.txt") | {"watch", "serve"}  # these do not end
     lines = [f"actorctl -g s {word}" for word in words["actorctl"] if word[0] != "-" and word not in known]
-    write(release, "actorctl.txt", "The new commands, on the agent a of case_programs.py; statuses as in flags.txt.",
-          [*(row for line in lines for row in first_accepted(world, line, "-s", a.socket)),
-           "actorctl -g g disable"])  # the case expects this event from `watch`
+    rows = [row for line in lines for row in first_accepted(world, line, "-s", a.socket)]
+    if rows:
+        write(release, f"actorctl/{release.version}.txt",
+              "Commands in this order, on the agent a of case_programs.py; statuses as in flags.txt.",
+              [*rows, "actorctl -g g disable"])  # the case expects this event from `watch`
 
 
 def record_configuration(world: World, release: Release) -> None:
@@ -164,19 +172,19 @@ def record_configuration(world: World, release: Release) -> None:
     for block in blocks:
         write(release, f"manual/{block.page.stem.lower()}-{block.line}.conf",
               f"From {block.page.relative_to(SOURCE)}.", block.text.splitlines())
-    write(release, "readings.txt", "What case_configuration.py read from manual/.",
+    write(release, "readings.txt", "What case_configuration.py read from the configuration files.",
           case_configuration.read_files(case_configuration.build_reader(world), release))
 
 
 def record_units(world: World, release: Release) -> None:
     unit_files.UNITS = SOURCE / "systemd"
-    rows = []
+    rows = [row for row in LAST.rows("units.txt") if " -> " not in row]
     for path in sorted(unit_files.UNITS.glob("*.service")):
         rows += [f"{path.name} {line}" for line in path.read_text().splitlines() if line.split("=")[0] in UNIT_KEYS]
         unit = path.name.replace("@", "@my-web")
         rows.append(" ".join([unit, "->", *unit_files.start_unit(world.dir, unit, case_units.FILES).stdout.split()]))
     write(release, "units.txt", "UNIT SETTING, or UNIT -> the command that it starts with the files of case_units.py.",
-          rows)
+          sorted(set(rows)))
 
 
 # --- HTTP ---
@@ -192,8 +200,8 @@ def is_stream(socket: pathlib.Path, path: str) -> bool:
 
 
 def record_routes(_world: World, release: Release) -> None:
-    """Sends the manual's new routes, then the previous release's requests. Only fields that each run has count."""
-    earlier = [row.partition(" ->")[0] for row in RELEASES[-1].rows("routes.txt")]
+    """Sends the manual's new routes, then the previous release's requests. A new field counts if each run has it."""
+    earlier = [row.partition(" ->")[0] for row in LAST.rows("routes.txt")]
     known = {re.sub(r"/groups/\w+", "/groups/G", " ".join(request.split()[:2])).split("?")[0] for request in earlier}
     listed = dict.fromkeys(re.findall(r"`((?:GET|PUT|POST) /[\w/-]*)", (SOURCE / "doc/api.md").read_text()))
     new = [route.replace("/G", "/g") + ("" if route[0] == "G" else " true") for route in listed if route not in known]
@@ -210,12 +218,13 @@ def record_routes(_world: World, release: Release) -> None:
         return answers
 
     runs, rows = observe(4, send_all), []
-    allowed = {row.partition(" ->")[0]: row.partition(" ->")[2].split()[0] for row in RELEASES[-1].rows("routes.txt")}
+    frozen = {row.partition(" ->")[0]: row.partition(" ->")[2].split() for row in LAST.rows("routes.txt")}
     for request in runs[0]:
+        allowed, *frozen_fields = frozen.get(request, [""])
         statuses = {str(run[request][0]) for run in runs}
-        if statuses <= set(allowed.get(request, "").split("|")):  # which of them occurs depends on the turn
-            statuses = set(allowed[request].split("|"))
-        common = set.intersection(*(run[request][1] for run in runs))
+        if statuses <= set(allowed.split("|")):  # which of them occurs depends on the turn
+            statuses = set(allowed.split("|"))
+        common = set.intersection(*(run[request][1] for run in runs)).union(frozen_fields)
         rows.append(" ".join([request, "->", "|".join(sorted(statuses)), *sorted(common)]))
     write(release, "routes.txt",
           "METHOD PATH [BODY] -> STATUS [FIELD]...; in this order, on the agent a of case_programs.py.", rows)
@@ -227,6 +236,8 @@ def record_streams(_world: World, release: Release) -> None:
         for source, events in streams.items():
             for event in events:
                 common.setdefault(f"{source} {event['event']}", set(event)).intersection_update(event)
+    for source, name, *keys in map(str.split, LAST.rows("streams.txt")):  # these runs may lack a rare event
+        common.setdefault(f"{source} {name}", set()).update(keys)
     write(release, "streams.txt", "STREAM EVENT FIELD...: the fields that each such event has in any group.",
           (" ".join([name, *sorted(keys - {"ip", "term"})]) for name, keys in sorted(common.items())))
 
@@ -240,7 +251,7 @@ def record_metrics(world: World, release: Release) -> None:
 # --- Stored files ---
 
 
-def record_stores(world: World, release: Release) -> None:
+def store_cluster(world: World, folder: pathlib.Path) -> None:
     """Member c is killed, so it leaves a write-ahead log."""
     nodes = [start_member(world, name, "--strict-expect", "3") for name in MEMBERS]
     await_ready(world, *nodes)
@@ -257,65 +268,89 @@ def record_stores(world: World, release: Release) -> None:
     for node in nodes[:2]:
         node.terminate()
         node.wait(20)
-    (release.dir / CONTENTS).write_text(json.dumps(contents, indent=1) + "\n")
+    (folder / "contents.json").write_text(json.dumps(contents, indent=1) + "\n")
     for path in world.dir.glob("*.db*"):
         if not path.name.endswith("-shm"):
-            (release.dir / "stored" / f"{path.name}.gz").write_bytes(gzip.compress(path.read_bytes(), mtime=0))
+            (folder / f"{path.name}.gz").write_bytes(gzip.compress(path.read_bytes(), mtime=0))
 
 
-def record_addresses(world: World, release: Release) -> None:
+def store_addresses(world: World, folder: pathlib.Path) -> None:
     port = free_port()
     start_unicast(world, port, f"{PEER_IP} {PEER_NAME}\n")
     path = world.wait("address file", 20, lambda: next(world.dir.glob("*.addresses"), None))
-    shutil.copyfile(path, release.dir / "stored" / path.name.replace(str(port), "PORT"))
+    shutil.copyfile(path, folder / path.name.replace(str(port), "PORT"))
 
 
-def record_agent_files(world: World, release: Release) -> None:
+def store_agent_files(world: World, folder: pathlib.Path) -> None:
     """The directory and the flight record."""
-    stored, peers = release.dir / "stored", world.dir / "peers.json"
+    peers = world.dir / "peers.json"
     options = ("--lease", "longest", "--address")
     node = start_agent(world, "gw-01", *options, "192.0.2.1", "--peers", str(peers), groups=["released"])
     start_agent(world, "gw-02", *options, "192.0.2.2", "--tag", "site=south", "--uuid", "0b6f2d1c", groups=["released"])
     world.wait("peer, and four turns", 20,
                lambda: peers.exists() and "south" in peers.read_text() and len(world.events(TURN)) >= 4)
-    shutil.copyfile(peers, stored / "peers.json")
-    (stored / "gw-01.record").write_text(ctl(node, "record").stdout)
-    done = execute(ACTORD.with_name("actor-sim"), "--replay", stored / "gw-01.record")
+    shutil.copyfile(peers, folder / "peers.json")
+    (folder / "gw-01.record").write_text(ctl(node, "record").stdout)
+    done = execute(ACTORD.with_name("actor-sim"), "--replay", folder / "gw-01.record")
     check(done.returncode == 0, done.stderr)
-    (stored / "gw-01.trace").write_text("".join(line for line in done.stdout.splitlines(True) if line[0].isdigit()))
+    (folder / "gw-01.trace").write_text("".join(line for line in done.stdout.splitlines(True) if line[0].isdigit()))
 
 
-def record_state(world: World, release: Release) -> None:
-    store_records(world, release.dir / "stored/state")
+# Several samples contain a journal or a register. The first of them is kept if that format is new.
+SAMPLES: tuple[Callable[[World, pathlib.Path], None], ...] = (
+    store_cluster,
+    store_addresses,
+    store_agent_files,
+    store_journal,
+    lambda world, folder: store_records(world, folder / "state"),
+    lambda world, folder: store_registers(world, folder / "registers"),
+    lambda world, folder: store_failed_start(world, folder / "failed-start"),
+    store_mutes,
+)
 
 
-def record_registers(world: World, release: Release) -> None:
-    store_registers(world, release.dir / "stored/registers")
-
-
-def record_failed_start(world: World, release: Release) -> None:
-    store_failed_start(world, release.dir / "stored/failed-start")
-
-
-def record_journal(world: World, release: Release) -> None:
-    store_journal(world, release.dir / "stored")
-
-
-def record_mutes(world: World, release: Release) -> None:
-    store_mutes(world, release.dir / "stored")
+def record_new_formats(_world: World, release: Release) -> None:
+    """Keeps a sample only if it has a format that no other has."""
+    known = sampled_formats()
+    with tempfile.TemporaryDirectory() as scratch:
+        folders = [pathlib.Path(tempfile.mkdtemp(dir=scratch)) for _ in SAMPLES]
+        observe(len(SAMPLES), lambda world, number: SAMPLES[number](world, folders[number]))
+        for folder in folders:
+            new = formats_in(folder) - known
+            if new:
+                print(f"new formats, to be listed in case_stored_formats.py: {sorted(new)}")
+                shutil.copytree(folder, release.dir / "stored", dirs_exist_ok=True)
+                known |= new
 
 
 RECORDERS = (record_abi, record_constants, record_events, record_python, record_programs, record_command_lines,
-             record_configuration, record_units, record_routes, record_streams, record_metrics, record_stores,
-             record_addresses, record_agent_files, record_state, record_registers, record_failed_start, record_journal,
-             record_mutes)
+             record_configuration, record_units, record_routes, record_streams, record_metrics, record_new_formats)
+
+
+def delete_interfaces(release: Release) -> None:
+    if not release.has("stored"):
+        shutil.rmtree(release.dir)
+        return
+    for path in release.dir.iterdir():
+        if path.name in ("commit.txt", "stored"):
+            continue
+        if path.is_dir():
+            shutil.rmtree(path)
+        else:
+            path.unlink()
 
 
 def main(version: str, commit: str) -> None:
     release = Release(version)
-    (release.dir / "stored").mkdir(parents=True)
+    release.dir.mkdir()
+    for pattern in INHERITED:
+        for path in LAST.dir.glob(pattern):
+            copy = release.dir / path.relative_to(LAST.dir)
+            copy.parent.mkdir(exist_ok=True)
+            shutil.copy(path, copy)
     observe(len(RECORDERS), lambda world, number: RECORDERS[number](world, release))
     write(release, "commit.txt", "The commit of this release.", [commit])
+    delete_interfaces(LAST)
 
 
 if __name__ == "__main__":

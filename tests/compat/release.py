@@ -54,22 +54,14 @@ class Release:
         self.check_lines(f"programs/{source.name}.out", outcome(done), done.stderr)
 
 
-# Oldest first.
+# Oldest first. Only the last release has interfaces; the others have stored files.
 RELEASES = sorted((Release(path.parent.name) for path in HERE.glob("*/commit.txt")),
                   key=lambda release: [int(part) for part in release.version.split(".")])
-
-
-def for_each_release(part: Callable[[World, Release], None]) -> Callable[[World], None]:
-    """Makes a case that runs for all releases at the same time, each in a world of its own. It reports the oldest
-    release that fails."""
-    @functools.wraps(part)
-    def run(world: World) -> None:
-        side_by_side(world, len(RELEASES), lambda inner: part(inner, RELEASES[world.inners.index(inner)]))
-    return run
+LAST = RELEASES[-1]
 
 
 def for_releases_with(name: str) -> Callable[[Callable[[World, Release], None]], Callable[[World], None]]:
-    """Like for_each_release, for those that have the file."""
+    """Makes a case that runs for all releases that have the file, at the same time and each in a world of its own."""
     def decorate(part: Callable[[World, Release], None]) -> Callable[[World], None]:
         @functools.wraps(part)
         def run(world: World) -> None:
@@ -80,11 +72,11 @@ def for_releases_with(name: str) -> Callable[[Callable[[World, Release], None]],
     return decorate
 
 
-def for_each_program(world: World, pattern: str, part: Callable[[World, Release, pathlib.Path], None]) -> None:
-    """Runs `part` for the matching programs of all releases at the same time, each in a world of its own."""
-    programs = [(release, source) for release in RELEASES for source in sorted(release.dir.glob(f"programs/{pattern}"))]
-    check(programs, f"no release has programs/{pattern}")
-    side_by_side(world, len(programs), lambda inner: part(inner, *programs[world.inners.index(inner)]))
+def for_each_file(world: World, pattern: str, part: Callable[[World, pathlib.Path], None]) -> None:
+    """Runs `part` for the last release's matching files at the same time, each in a world of its own."""
+    paths = sorted(LAST.dir.glob(pattern))
+    check(paths, f"{LAST.version} has no {pattern}")
+    side_by_side(world, len(paths), lambda inner: part(inner, paths[world.inners.index(inner)]))
 
 
 def execute(*command: Any, **how: Any) -> subprocess.CompletedProcess:
