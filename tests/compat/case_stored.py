@@ -9,7 +9,7 @@ from cases import case
 from clock import check
 from ctl import ask, start_agent
 from processes import ACTORD
-from release import RELEASES, execute
+from release import Release, execute, for_releases_with
 from stored_cluster import (MEMBERS, RELEASE, administer, await_ready, check_calls, check_same,
                             check_values, reserve_cluster, start_member)
 from world import World
@@ -96,17 +96,17 @@ def peers_file(world: World) -> None:
 
 
 @case(seconds=1)
-def record(world: World) -> None:
+@for_releases_with("stored/gw-01.record")
+def record(world: World, release: Release) -> None:
     """A record prints every input and decision as its release did, also if its state has another layout."""
-    for release in RELEASES:
-        original = release.dir / "stored" / "gw-01.record"
-        inputs = len(original.read_text().splitlines()) - 1  # the first line is the state
-        other_layout = world.dir / "other.record"
-        other_layout.write_text(original.read_text().replace('"form": "', '"form": "0', 1))
-        for path, statuses in ((original, (0, 1)), (other_layout, (1,))):
-            done = execute(ACTORD.with_name("actor-sim"), "--replay", path)
-            check(done.returncode in statuses, f"{path}: status {done.returncode}: {done.stderr}")
-            steps = [line for line in done.stdout.splitlines() if line[:1].isdigit()]
-            check_same(str(path), steps, original.with_suffix(".trace").read_text().splitlines())
-            verdict = "cannot be re-executed" if done.returncode else "the same decisions"
-            check(f"{inputs} inputs" in done.stdout and verdict in done.stdout, done.stdout[-300:])
+    original = release.dir / "stored" / "gw-01.record"
+    inputs = len(original.read_text().splitlines()) - 1  # the first line is the state
+    other_layout = world.dir / "other.record"
+    other_layout.write_text(original.read_text().replace('"form": "', '"form": "0', 1))
+    for path, statuses in ((original, (0, 1)), (other_layout, (1,))):
+        done = execute(ACTORD.with_name("actor-sim"), "--replay", path)
+        check(done.returncode in statuses, f"{path}: status {done.returncode}: {done.stderr}")
+        steps = [line for line in done.stdout.splitlines() if line[:1].isdigit()]
+        check_same(str(path), steps, original.with_suffix(".trace").read_text().splitlines())
+        verdict = "cannot be re-executed" if done.returncode else "the same decisions"
+        check(f"{inputs} inputs" in done.stdout and verdict in done.stdout, done.stdout[-300:])

@@ -24,6 +24,7 @@ from world import Timing, World
 CONTENTS = "stored/contents.json"
 MEMBERS = "abc"
 PEER_NAME, PEER_IP, OWN_IP = "peer-b", "127.0.0.3", "127.0.0.2"
+ADDRESSES = f"stored/a+{OWN_IP}+PORT.addresses"
 REASON = 'new "disk"\nGrüße'
 
 
@@ -93,10 +94,10 @@ def frozen_commit_mark(world: World, release: Release) -> None:
 
 
 @case(seconds=3)
-@for_releases_with(CONTENTS)
+@for_releases_with(ADDRESSES)
 def frozen_addresses(world: World, release: Release) -> None:
     """With the release's address file, a unicast node reaches a peer whose name no longer resolves."""
-    (stored,) = release.dir.glob("stored/*.addresses")
+    stored = release.dir / ADDRESSES
     port = free_port()
     shutil.copyfile(stored, world.dir / stored.name.replace("PORT", str(port)))
     a = start_unicast(world, port, "")
@@ -105,7 +106,7 @@ def frozen_addresses(world: World, release: Release) -> None:
 
 
 @case(seconds=2)
-@for_releases_with(CONTENTS)
+@for_releases_with("stored/peers.json")
 def frozen_peers(world: World, release: Release) -> None:
     """The directory keeps its entries. Their dates become yesterday's, since an agent forgets old entries."""
     yesterday = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(days=1)

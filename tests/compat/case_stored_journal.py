@@ -45,6 +45,8 @@ def describe(agent):
         if row["name"] == agent.name:
             continue
         history = get(agent, f"outages?since=1000000000&limit=1000&name={row['name']}")
+        unknown_ends = [outage for outage in history["outages"] if outage.get("dropped")]
+        check(not unknown_ends, f"outages of {row['name']} have lost their length: {unknown_ends[:3]}")
         names[row["name"]] = {field: row.get(field) for field in NAME_FIELDS} | {
             "known_since": history["known_since"],
             "outages": [[outage.get(field) for field in OUTAGE_FIELDS] for outage in history["outages"]],

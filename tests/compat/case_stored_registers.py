@@ -58,16 +58,23 @@ def store_registers(world, folder):
 @case(seconds=15, timing=TOLERANT)
 @for_releases_with("stored/registers")
 def frozen_registers(world, release):
-    """Each station and the missing member return as the release listed them, also after a crash and a restart."""
+    """Each station and the missing member return as the release listed them, also after a crash and a restart.
+    The member's stored leave is not published again."""
     shutil.copytree(release.dir / "stored/registers", world.dir / "a")
     listed = json.loads((release.dir / "stored/registers.json").read_text())
     world.start_broker()
+    topic = Subscriber(world)
     for ending in ("kill", "terminate", "terminate"):
         agent = stored_agent(world, "a", *OPTIONS, "--forget", "never")
         check_same("the stations", list_stations(agent), listed)
         check_same("the member", read_state(world, "m", "offline")["reason"], "lost")
         getattr(agent, ending)()
         agent.wait(10)
+    # An agent publishes in order, so a repeat would precede this join.
+    stored_agent(world, "a", *OPTIONS, "--forget", "never")
+    start_agent(world, "new")
+    world.wait("the join of a new member", 20, lambda: any(event["member"] == "new" for event in topic.collect()))
+    check_same("the events of the member", [event for event in topic.collect() if event["member"] == "m"], [])
 
 
 def store_failed_start(world, folder):

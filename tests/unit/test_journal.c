@@ -10,6 +10,7 @@
 #include <glob.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,11 +38,52 @@ ssize_t __real_write(int fd, const void *bytes, size_t len);
 ssize_t __wrap_write(int fd, const void *bytes, size_t len);
 int __real_unlink(const char *path), __wrap_unlink(const char *path);
 int __wrap_fdatasync(int fd), __wrap_fsync(int fd);
+int __wrap_dprintf(int fd, const char *format, ...);
+int __wrap___dprintf_chk(int fd, int flag, const char *format, ...);
 
 ssize_t __wrap_write(int fd, const void *bytes, size_t len)
 {
     step();
     return __real_write(fd, bytes, steps_to_live > 0 ? (len + 1) / 2 : len);
+}
+
+// The linker cannot wrap the calls of write() inside libc.
+__attribute__((format(printf, 2, 0))) static int print_in_steps(int fd, const char *format,
+                                                                va_list args)
+{
+    char *text = NULL;
+    int len = vasprintf(&text, format, args);
+    if (len < 0) {
+        return -1;
+    }
+
+    ssize_t written = 0;
+    for (ssize_t at = 0; at < len && written >= 0; at += written) {
+        written = __wrap_write(fd, text + at, (size_t)(len - at));
+    }
+    free(text);
+    return written < 0 ? -1 : len;
+}
+
+__attribute__((format(printf, 2, 3))) int __wrap_dprintf(int fd, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    int len = print_in_steps(fd, format, args);
+    va_end(args);
+    return len;
+}
+
+// The name of dprintf() under _FORTIFY_SOURCE.
+__attribute__((format(printf, 3, 4))) int __wrap___dprintf_chk(int fd, int flag, const char *format,
+                                                               ...)
+{
+    va_list args;
+    (void)flag;
+    va_start(args, format);
+    int len = print_in_steps(fd, format, args);
+    va_end(args);
+    return len;
 }
 
 int __wrap_unlink(const char *path)
