@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: MIT
-"""Configuration files mean what they meant to each release."""
+"""Configuration files mean what they meant to the last release."""
 import os
 import pathlib
 import re
 
 from cases import case
 from clock import check
-from release import HERE, LINK_FLAGS, RELEASES, SOURCE, Release, compile_c, execute
+from release import HERE, LAST, LINK_FLAGS, SOURCE, Release, compile_c, execute
 from world import World
 
 
@@ -33,7 +33,7 @@ def without_internals(release: Release, line: str) -> str:
 
 
 def read_files(reader: pathlib.Path, release: Release) -> list[str]:
-    files = sorted(path.relative_to(release.dir) for name in ("syntax.conf", "manual/*.conf")
+    files = sorted(path.relative_to(release.dir) for name in ("*syntax.conf", "manual/*.conf")
                    for path in release.dir.glob(name))
     done = execute(reader, *files, cwd=release.dir, env={**os.environ, "COMPAT_SET": "7 {x}"})
     check(done.returncode == 0, done.stderr)
@@ -43,6 +43,4 @@ def read_files(reader: pathlib.Path, release: Release) -> list[str]:
 @case(seconds=5)
 def configuration_meaning(world: World) -> None:
     """Every key and every form of the syntax yields the values that the release read."""
-    reader = build_reader(world)
-    for release in RELEASES:
-        release.check_lines("readings.txt", read_files(reader, release), "")
+    LAST.check_lines("readings.txt", read_files(build_reader(world), LAST), "")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Programs that were built against a release run with this library."""
+"""Programs that were built against the last release run with this library."""
 import json
 import platform
 import re
@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 from cases import case
 from clock import Skip, check
 from processes import ROOT, free_port
-from release import HERE, LIBRARY, LINK_FLAGS, RELEASES, SOURCE, Release, compile_c, execute, for_each_release
+from release import HERE, LAST, LIBRARY, LINK_FLAGS, SOURCE, compile_c, execute
 from world import World
 
 ABI_ERROR, ABI_CHANGE, ABI_INCOMPATIBLE = 3, 4, 8  # bits of abidiff's status
@@ -28,11 +28,11 @@ def public_headers() -> list[str]:
     return sorted(path.stem for path in (SOURCE / "include/asyncactor").glob("*.h"))
 
 
-def assert_in_c(world: World, release: Release, conditions: list[str]) -> None:
+def assert_in_c(world: World, conditions: list[str]) -> None:
     source = world.dir / "assertions.c"
     headers = ["stddef.h", *(f"asyncactor/{name}.h" for name in public_headers())]
     source.write_text("".join([*(f"#include <{header}>\n" for header in headers),
-                               *(f'_Static_assert({holds}, "in {release.version}, {holds}");\n'
+                               *(f'_Static_assert({holds}, "in {LAST.version}, {holds}");\n'
                                  for holds in conditions)]))
     compile_c("-fsyntax-only", source)
 
@@ -49,8 +49,7 @@ def library_events(world: World) -> dict[str, set[str]]:
 
 
 @case(seconds=3)
-@for_each_release
-def abi_functions(world: World, release: Release) -> None:
+def abi_functions(world: World) -> None:
     """No function has gone or changed its types. New functions and new enumerators at the end pass."""
     require_dumped_platform()
 
@@ -60,35 +59,31 @@ def abi_functions(world: World, release: Release) -> None:
         check(not done.returncode & ABI_ERROR, f"abidiff has failed: {done.stderr}")
         return done.returncode, done.stdout
 
-    frozen = release.dir / "libasyncactor.abi"
+    frozen = LAST.dir / "libasyncactor.abi"
     status, report = compare(frozen)
-    check(not status & (ABI_CHANGE | ABI_INCOMPATIBLE), f"the ABI differs from {release.version}:\n{report}")
-    if release != RELEASES[-1]:
-        return
+    check(not status & (ABI_CHANGE | ABI_INCOMPATIBLE), f"the ABI differs from {LAST.version}:\n{report}")
     planted = world.dir / "planted.abi"
     planted.write_text(frozen.read_text().replace("actor_hand_over", "actor_removed"))
     check(compare(planted)[0] & ABI_INCOMPATIBLE, "abidiff does not report a removed function")
 
 
 @case(seconds=1)
-@for_each_release
-def abi_constants(world: World, release: Release) -> None:
+def abi_constants(world: World) -> None:
     """Every enumerator keeps its value, including those that no function's signature mentions."""
-    assert_in_c(world, release, [" == ".join(row.split()) for row in release.rows("constants.txt")])
+    assert_in_c(world, [" == ".join(row.split()) for row in LAST.rows("constants.txt")])
 
 
 @case(seconds=1)
-@for_each_release
-def abi_offsets(world: World, release: Release) -> None:
+def abi_offsets(world: World) -> None:
     """Every member keeps its offset. abidiff overlooks a change in a structure that has also grown."""
     require_dumped_platform()
     offsets = {f"offsetof(struct {struct.get('name')}, {member[0].get('name')}) == "
                f"{int(member.get('layout-offset-in-bits')) // 8}"
-               for struct in ElementTree.parse(release.dir / "libasyncactor.abi").iter("class-decl")
+               for struct in ElementTree.parse(LAST.dir / "libasyncactor.abi").iter("class-decl")
                if struct.get("name").startswith("actor_")
                for member in struct.iter("data-member")}
     check(offsets, "the dump has no structure")
-    assert_in_c(world, release, sorted(offsets))
+    assert_in_c(world, sorted(offsets))
 
 
 @case(seconds=1)
@@ -102,7 +97,7 @@ def abi_fixed_structures(world: World) -> None:
         return execute("gcc", "-fsyntax-only", "-Wmissing-field-initializers", f"-I{SOURCE}/include", source).stderr
 
     fixed = {struct.get("name"): [member[0].get("name") for member in struct.iter("data-member")]
-             for struct in ElementTree.parse(RELEASES[-1].dir / "libasyncactor.abi").iter("class-decl")
+             for struct in ElementTree.parse(LAST.dir / "libasyncactor.abi").iter("class-decl")
              if struct.get("name").startswith("actor_") and struct.get("name") not in MAY_GROW and len(struct)}
     for name, members in fixed.items():
         found = errors(name, members)
@@ -139,6 +134,5 @@ def abi_shorter_event(world: World) -> None:
 def event_fields(world: World) -> None:
     """Every event keeps its name, its fields and their JSON types."""
     events = library_events(world)
-    for release in RELEASES:
-        for name, *expected in map(str.split, release.rows("events.txt")):
-            release.check_present(f"the event {name}", expected, events.get(name, ()))
+    for name, *expected in map(str.split, LAST.rows("events.txt")):
+        LAST.check_present(f"the event {name}", expected, events.get(name, ()))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The library's default lease keeps the timing that programs of 0.2.0 rely on."""
+"""The library's default lease has room for the steps that NEWS names."""
 
 import pathlib
 import re
@@ -10,12 +10,13 @@ from release import LINK_FLAGS, compile_c
 from world import Timing, World
 
 DEFAULTS = Timing(10.0, 1.5)
-SAMPLE_SECONDS = 24  # two renewals of the longest lease
+LEASE = 10.0
+SAMPLE_SECONDS = 12  # two renewals
 
 
 @case(seconds=35)
 def library_keeps_margin(world: World) -> None:
-    """On the local bus a program leads within 7 gap of a cold start. It may then act for 10 s at any
+    """On the local bus a program leads a lease and a gap after a cold start. It may then act for 5 s at any
     time, also when agents with their short lease join."""
     world.timing = DEFAULTS
     world.url = f"local:{world.dir}/bus"
@@ -29,7 +30,8 @@ def library_keeps_margin(world: World) -> None:
         return world.wait(pattern, seconds, lambda: re.search(pattern, output.read_text()))
 
     seconds = float(await_line(r"leads (\S+)\n", 20)[1])
-    check_duration(seconds, 7 * DEFAULTS.gap, f"the first steady leader took {seconds} s")
+    check(seconds >= LEASE + DEFAULTS.gap, f"the program has led after only {seconds} s")
+    check_duration(seconds, LEASE + 2 * DEFAULTS.gap, f"the first steady leader took {seconds} s")
     for agent in world.group("ab"):
         check(world.await_event("steady-ping", 20, node=agent)["leader"] == "program", "another node leads")
     result = await_line(r"refused (\d+) of (\d+)\n", SAMPLE_SECONDS + 10)

@@ -14,8 +14,10 @@ from ctl import ask, ctl, start_agent
 from one_line import Job
 from operated_group import Group
 from previous import previous_actord
-from processes import Broker, Node, free_port
+from processes import ACTORD, Broker, Node, free_port
 from proxy import Proxy
+from site_of_hosts import Site
+from voting_pair import PAIR, await_causes, await_roles
 from world import DEFAULTS, STEADY, World
 
 
@@ -28,11 +30,12 @@ def await_agreement(world: World, nodes: list[Node], leader: Node) -> None:
     world.wait(f"indexes, and agreement on the leader {leader.name}", 30, agree)
 
 
-def play_mixed(world: World) -> None:
+def play_mixed(world: World, *options: str) -> None:
     old = previous_actord()
-    first = start_agent(world, "old1", program=old)
+    first = start_agent(world, "old1", *options, program=old)
     world.await_event("steady", 20, node=first)
-    nodes = [first, start_agent(world, "new1"), start_agent(world, "old2", program=old), start_agent(world, "new2")]
+    nodes = [first, start_agent(world, "new1", *options), start_agent(world, "old2", *options, program=old),
+             start_agent(world, "new2", *options)]
     await_agreement(world, nodes, first)
     world.await_all_tagged(nodes)
     for leader, successor in ((first, nodes[1]), (nodes[1], nodes[2])):
@@ -60,6 +63,35 @@ def mixed_unicast(world: World) -> None:
     peers = "&".join(f"peer={address}" for address in addresses.values())
     world.urls = {name: f"udp://{address}:{port}?{peers}" for name, address in addresses.items()}
     play_mixed(world)
+
+
+def mixed_encrypted(world: World) -> None:
+    """The same with a key, where each release must accept the other's packets."""
+    world.start_broker()
+    play_mixed(world, *Site(world).key("7"))
+
+
+def mixed_voting(world: World) -> None:
+    """Two voters test their witness, and move the role both ways. Either wins the witness when the other crashes."""
+    witness = world.start_broker()
+    world.url = f"local:{world.dir}/bus"
+    programs = {"a": previous_actord(), "b": ACTORD}
+
+    def start(name: str) -> Node:
+        return start_agent(world, name, *PAIR, "--witness", witness.url, program=programs[name])
+
+    leader, standby = await_roles(world, [start(name) for name in programs])
+    for _ in programs:
+        asked = now()
+        done = ctl(leader, "handover", "--steady", standby.name)
+        check(done.returncode == 0, done.stderr)
+        world.await_event("steady", 20, after=asked, node=standby)
+        leader, standby = standby, leader
+        await_causes(world, [leader, standby])
+    for _ in programs:
+        world.await_event("steady", 20, after=leader.kill(), node=standby)
+        leader, standby = standby, start(leader.name)
+        await_causes(world, [leader, standby])
 
 
 def mixed_strict(world: World) -> None:
@@ -199,5 +231,6 @@ if os.environ.get("MIXED") == "yes":
     case(seconds=1500, timing=DEFAULTS, slack=0.02)(mixed_switch_to_hold)
     for function in (mixed_silence_on_udp, mixed_silence_on_mqtt):
         case(seconds=200, timing=STEADY)(function)
-    for function in (mixed_mqtt, mixed_bridge, mixed_unicast, mixed_strict, mixed_orders):
+    for function in (mixed_mqtt, mixed_bridge, mixed_unicast, mixed_encrypted, mixed_voting, mixed_strict,
+                     mixed_orders):
         case(seconds=40, timing=STEADY)(function)

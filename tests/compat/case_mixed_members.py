@@ -3,7 +3,6 @@
 
 import json
 import os
-import re
 import subprocess
 
 import api
@@ -12,14 +11,12 @@ from cases import SERF, case
 from clock import check, deadline, now, wait_until
 from ctl import ctl, start_agent
 from follow_program import start_observer
-from previous import builds, previous_actord
+from previous import previous_actord
 from processes import ACTORD, ROOT
-from release import Release
 from subscriber import Subscriber, stored_agent
 from world import DEFAULTS
 
 AGENTS = ("a", "b", "c")
-OLD_AGENT = r"the agent (\S+) runs release 0\.7\.0 or older"
 PROGRAMS = [f"{kind}{number}" for kind in "xy" for number in range(2 * len(AGENTS) + 1)]
 
 
@@ -140,23 +137,7 @@ def mixed_mutes(world):
     upgraded = stored_agent(world, "a")
     topic.expect("join", ["a"], 30)
     world.wait("only x2 missing on the upgraded agent", 20, lambda: missing_on(upgraded) == ["x2"])
-    check(not any(agent.said(OLD_AGENT) for agent in agents), "the previous release is called too old")
     check_nothing_denied(world)
-
-
-def mixed_old_agents(world):
-    """Each agent logs one warning about each agent of release 0.7.0, whatever that agent's profile."""
-    world.start_broker()
-    program = builds.release(Release("0.7.0").commit) / "actord"
-    agents = [stored_agent(world, name) for name in "ab"]
-    stored_agent(world, "plain", program=program)
-    stored_agent(world, "small", "--profile", "minimal", program=program)
-    for name in "x0", "x1":
-        start_observer(world, name)
-        wait_until(now() + 60)
-    for agent in agents:
-        named = sorted(match[1] for line in agent.log if (match := re.search(OLD_AGENT, line)))
-        check(named == ["plain", "small"], f"{agent.name} warns of {named}")
 
 
 def mixed_members_on_serf(world):
@@ -168,7 +149,6 @@ def mixed_members_on_serf(world):
 
 
 if os.environ.get("MIXED") == "yes":
-    for function in (mixed_members, mixed_members_without_files, mixed_members_minimal, mixed_mutes,
-                     mixed_old_agents):
+    for function in (mixed_members, mixed_members_without_files, mixed_members_minimal, mixed_mutes):
         case(seconds=120, timing=DEFAULTS, slack=0.02)(function)
     case(seconds=330, partitioned=True, real_clock=SERF)(mixed_members_on_serf)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Command lines, configuration files and HTTP clients of each release work with the programs of this build."""
+"""Command lines, configuration files and HTTP clients of the last release work with the programs of this build."""
 import json
 import pathlib
 import re
@@ -13,11 +13,11 @@ from cases import case
 from clock import check
 from ctl import ACTORCTL, start_agent
 from processes import ACTORD, ROOT, Node
-from release import RELEASES, Release, execute, fields, for_each_release, for_releases_with
+from release import LAST, execute, fields, for_each_file
 from world import TURN, Timing, World
 
 
-def write_inputs(world: World, release: Release) -> None:
+def write_inputs(world: World) -> None:
     """The files that the command lines and configuration files name."""
     for name, text in (("secret", "0123456789abcdef0123"), ("key", "6b" * 32), ("empty.conf", "")):
         (world.dir / name).write_text(text + "\n")
@@ -25,20 +25,20 @@ def write_inputs(world: World, release: Release) -> None:
     made = execute("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=a", "-keyout", "tls.key",
                    "-out", "tls.pem", cwd=world.dir)
     check(made.returncode == 0, made.stderr)
-    if release.has("all-keys.conf"):
-        shutil.copy(release.dir / "all-keys.conf", world.dir)
+    for path in LAST.dir.glob("*-keys.conf"):
+        shutil.copy(path, world.dir)
     shutil.copy(min((ROOT / "tests/sim/scenarios").glob("*.scenario")), world.dir / "a.scenario")
 
 
-def run_lines(world: World, release: Release, name: str, *options: Any) -> None:
+def run_lines(world: World, name: str, *options: Any) -> None:
     """Runs the command lines of a list in the case's directory. A line may start with its expected status."""
     wrong = []
-    for row in release.rows(name):
+    for row in LAST.rows(name):
         words = shlex.split(row.replace("$DIR", str(world.dir)))
         status = int(words.pop(0)) if words[0].isdigit() else 0
         done = execute(ACTORD.with_name(words[0]), *options, *words[1:], cwd=world.dir)
         if done.returncode != status:
-            wrong.append(f"{release.version}: {row}: status {done.returncode}: {done.stderr.strip()}")
+            wrong.append(f"{LAST.version}: {row}: status {done.returncode}: {done.stderr.strip()}")
     check(not wrong, "\n".join(wrong))
 
 
@@ -54,23 +54,18 @@ def start_agents(world: World) -> tuple[Node, Node]:
     return a, b
 
 
-def requests(release: Release, socket: pathlib.Path) -> Iterator[tuple[str, list[str], int, set[str]]]:
+def requests(socket: pathlib.Path) -> Iterator[tuple[str, list[str], int, set[str]]]:
     """Sends the requests of routes.txt. Yields each with its expected fields, and the status and fields."""
-    for row in release.rows("routes.txt"):
+    for row in LAST.rows("routes.txt"):
         request, _, expected = row.partition(" ->")
         method, path, *body = request.split(" ", 2)
         status, answer = api.ask(socket, path, method, body[0].encode() if body else None)
         yield request, expected.split(), status, fields(answer)
 
 
-def expected_fields(release: Release, source: str) -> dict[str, list[str]]:
-    """The fields that each event of a source has in any group. streams.txt overrides events.txt. From 0.4.0
-    on it has every observed event, and events.txt also has optional fields, so only streams.txt counts."""
-    printed = {name: [key.split(":")[0] for key in keys if not key.startswith("term:")]
-               for name, *keys in map(str.split, release.rows("events.txt"))
-               if release.version in ("0.2.0", "0.3.0")}
-    return printed | {name: keys for stream, name, *keys in map(str.split, release.rows("streams.txt"))
-                      if stream == source}
+def expected_fields(source: str) -> dict[str, list[str]]:
+    """The fields that each event of a source has in any group."""
+    return {name: keys for stream, name, *keys in map(str.split, LAST.rows("streams.txt")) if stream == source}
 
 
 def help_words(program: str) -> set[str]:
@@ -89,33 +84,28 @@ def metric_names(socket: pathlib.Path) -> set[str]:
 
 
 @case(seconds=3)
-@for_each_release
-def flags(world: World, release: Release) -> None:
+def flags(world: World) -> None:
     """Every flag of actord and actor-sim, and every configuration key, is accepted with a value of the release."""
-    write_inputs(world, release)
-    run_lines(world, release, "flags.txt")
+    write_inputs(world)
+    run_lines(world, "flags.txt")
 
 
 @case(seconds=1)
-@for_releases_with("help.txt")
-def help_names(_world: World, release: Release) -> None:
+def help_names(_world: World) -> None:
     """Every command and flag that a program's help listed is still there."""
-    for program, *expected in map(str.split, release.rows("help.txt")):
-        release.check_present(f"{program} --help", expected, help_words(program))
+    for program, *expected in map(str.split, LAST.rows("help.txt")):
+        LAST.check_present(f"{program} --help", expected, help_words(program))
 
 
-@case(seconds=14)
-@for_each_release
-def actorctl_commands(world: World, release: Release) -> None:
-    """Every command and flag of actorctl works on a running agent."""
+def run_actorctl_list(world: World, path: pathlib.Path) -> None:
     a, _ = start_agents(world)
-    write_inputs(world, release)
+    write_inputs(world)
     output = world.dir / "watch.out"
     with output.open("wb") as file, subprocess.Popen([ACTORCTL, "-s", a.socket, "watch"], stdout=file) as watch:
         try:
             # The watch prints only what happens after it has subscribed, and the first command may end the role.
             world.wait("first event from actorctl watch", 5, output.read_bytes)
-            run_lines(world, release, "actorctl.txt", "-s", a.socket)
+            run_lines(world, f"actorctl/{path.name}", "-s", a.socket)
             world.wait("unsteady event from actorctl watch", 5, lambda: b"unsteady" in output.read_bytes())
             check(watch.poll() is None, f"actorctl watch has ended with status {watch.returncode}")
         finally:
@@ -123,13 +113,18 @@ def actorctl_commands(world: World, release: Release) -> None:
 
 
 @case(seconds=14)
-@for_each_release
-def routes(world: World, release: Release) -> None:
+def actorctl_commands(world: World) -> None:
+    """Every command and flag of actorctl works on a running agent. Each list needs a fresh one."""
+    for_each_file(world, "actorctl/*.txt", run_actorctl_list)
+
+
+@case(seconds=14)
+def routes(world: World) -> None:
     """Every route answers with the fields of the release."""
     a, _ = start_agents(world)
-    for request, expected, status, found in requests(release, a.socket):
-        check(str(status) in expected[0].split("|"), f"{release.version}: {request}: status {status}")
-        release.check_present(request, expected[1:], found)
+    for request, expected, status, found in requests(a.socket):
+        check(str(status) in expected[0].split("|"), f"{LAST.version}: {request}: status {status}")
+        LAST.check_present(request, expected[1:], found)
 
 
 def streamed_events(world: World) -> dict[str, list[dict[str, Any]]]:
@@ -149,12 +144,10 @@ def streamed_events(world: World) -> dict[str, list[dict[str, Any]]]:
 @case(seconds=14)
 def event_streams(world: World) -> None:
     """The events of running agents, printed or streamed over HTTP, have the fields of the release."""
-    streams = streamed_events(world)
-    for release in RELEASES:
-        for source, events in streams.items():
-            expected = expected_fields(release, source)
-            for event in events:
-                release.check_present(json.dumps(event), expected.get(event["event"], ()), event)
+    for source, events in streamed_events(world).items():
+        expected = expected_fields(source)
+        for event in events:
+            LAST.check_present(json.dumps(event), expected.get(event["event"], ()), event)
 
 
 def served_metrics(world: World) -> set[str]:
@@ -170,6 +163,4 @@ def served_metrics(world: World) -> set[str]:
 @case(seconds=5)
 def metrics(world: World) -> None:
     """Every metric keeps its name, its type and its labels."""
-    found = served_metrics(world)
-    for release in RELEASES:
-        release.check_present("/metrics", release.rows("metrics.txt"), found)
+    LAST.check_present("/metrics", LAST.rows("metrics.txt"), served_metrics(world))

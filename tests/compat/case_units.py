@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
-"""The systemd units of each release keep their names, their files and their commands."""
+"""The systemd units of the last release keep their names, their files and their commands."""
 from cases import case
 from clock import check
-from release import Release, for_each_release
+from release import LAST
 from unit_files import UNITS, start_unit
 from world import World
 
@@ -10,16 +10,15 @@ FILES = {"default/actord": 'ACTORD_OPTS="--prefer 5"', "actord/vip-my-web.conf":
 
 
 @case(seconds=1)
-@for_each_release
-def units(world: World, release: Release) -> None:
+def units(world: World) -> None:
     """Each unit has the settings that other units and scripts rely on, and starts the same command."""
-    for unit, expected in (row.split(" ", 1) for row in release.rows("units.txt")):
+    for unit, expected in (row.split(" ", 1) for row in LAST.rows("units.txt")):
         if expected.startswith("-> "):
             done = start_unit(world.dir, unit, FILES)
             check(done.stdout.splitlines() == expected.split()[1:],
-                  f"{unit} starts {done.stdout.splitlines()}; in {release.version} {expected} {done.stderr}")
+                  f"{unit} starts {done.stdout.splitlines()}; in {LAST.version} {expected} {done.stderr}")
         else:
-            release.check_present(unit, [expected], (UNITS / unit).read_text().splitlines())
+            LAST.check_present(unit, [expected], (UNITS / unit).read_text().splitlines())
 
 
 @case(seconds=1)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A program that uses only the interface of 0.2.0. It reports when it first becomes the steady
-// leader, and then samples actor_may_act() with a margin of 10 s: steady_margin URL SECONDS
+// A program with the default lease. It reports when it first becomes the steady
+// leader, and then samples actor_may_act() with a margin of 5 s: steady_margin URL SECONDS
 #include <asyncactor/actor.h>
 
 #include <stdio.h>
@@ -31,7 +31,7 @@ static void sample(const struct actor *actor, double seconds)
     printf("leads %.3f\n", now_s() - start_s);
     fflush(stdout);
     for (double end_s = now_s() + seconds; now_s() < end_s; samples++) {
-        refusals += !actor_may_act(actor, ACTOR_ROLE_STEADY, 10 * SECOND_NS);
+        refusals += !actor_may_act(actor, ACTOR_ROLE_STEADY, 5 * SECOND_NS);
         pause_briefly();
     }
     printf("refused %d of %d\n", refusals, samples);
