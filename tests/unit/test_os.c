@@ -4,6 +4,7 @@
 #include "base/os/clock.h"
 #include "base/os/ratelimit.h"
 #include "base/os/secret_file.h"
+#include "base/os/subprocess.h"
 #include "harness/test.h"
 
 #include <fcntl.h>
@@ -150,7 +151,7 @@ static const struct {
     {KEY_A " # new\n" KEY_B "# old\n", 2, true},
     {KEY_A " " KEY_B "\n", 0, true},
     {KEY_A "\nnote\n", 0, true},
-    {"  note\n" KEY_A "\n", 0, true},
+    {"  note\n" KEY_A "\n", 0, false},
     {KEY_A "\n" KEY_A "\n" KEY_A "\n", 0, true},
     {"note\n" KEY_A "\n", 0, false},
     {KEY_A "a\n", 0, false},
@@ -167,4 +168,21 @@ TEST(key_files_may_have_comments, .loops = sizeof key_files / sizeof *key_files)
     ck_assert_int_eq(found.count, key_files[_i].count);
     ck_assert_int_eq(found.error[0] != '\0', found.count == 0);
     ck_assert(found.count < 2 || (keys[0][31] == 0xaa && keys[1][31] == 0xbb));
+}
+
+CASE("output of a program");
+
+TEST(output_has_no_errors_and_needs_no_final_newline)
+{
+    char *text =
+        subprocess_output((const char *[]){"sh", "-c", "echo a >&2; printf 'b\\nc'", NULL});
+    ck_assert_str_eq(text, "b\nc");
+    free(text);
+}
+
+TEST(endless_output_is_cut)
+{
+    char *text = subprocess_output((const char *[]){"yes", NULL});
+    ck_assert_uint_eq(strlen(text), 1 << 20);
+    free(text);
 }

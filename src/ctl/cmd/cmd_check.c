@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "cmd_check.h"
 
-#include "escape.h"
+#include "base/os/escape.h"
 #include "handlers.h"
 #include "rest.h"
 
@@ -89,8 +89,8 @@ static void print_group(const json_t *group, const char *before)
     const char *mode = rest_text(json_object_get(verdict, "mode"), "name");
     print_text(before, rest_text(group, "group"));
     if (json_array_size(causes) == 0) {
-        print_text(": ", verdict != NULL ? rest_text(verdict, "summary")
-                                         : "the agent is too old to give a verdict");
+        print_text(": ",
+                   verdict != NULL ? rest_text(verdict, "summary") : "the agent gives no verdict");
     } else if (mode[0] != '\0' && strcmp(mode, "running") != 0) {
         print_text(": ", mode);
     }

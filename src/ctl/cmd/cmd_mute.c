@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Implements `actorctl mute` and `unmute` with names.
 #include "base/format/duration.h"
-#include "escape.h"
+#include "base/os/escape.h"
 #include "handlers.h"
 #include "rest.h"
 

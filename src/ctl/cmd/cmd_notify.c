@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Implements `actorctl notify --test`.
 #include "base/os/clock.h"
-#include "escape.h"
+#include "base/os/escape.h"
 #include "handlers.h"
 #include "rest.h"
 

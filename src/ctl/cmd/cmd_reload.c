@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // actorctl reload: makes the agent read its configuration again, and reports the result.
 #include "base/os/clock.h"
+#include "base/os/escape.h"
 #include "base/util/time_units.h"
-#include "escape.h"
 #include "handlers.h"
 #include "rest.h"
 
@@ -60,8 +60,8 @@ static void print_report(const json_t *report, const char *result, bool is_dry_r
 }
 
 // Returns what `actorctl serve` has done or would do. Returns NULL if the agent cannot be asked,
-// because it is of an earlier release, or the reload has closed this listener, and if `serve` is
-// silent at a real reload, which release 0.4.0 counts as a success.
+// because the reload has closed this listener, and if `serve` is silent at a real reload, which is
+// only a warning.
 static json_t *ask_serve(const struct agent *agent, const struct args *args, json_t *report)
 {
     char error_text[ERROR_MAX_BYTES];

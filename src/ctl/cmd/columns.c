@@ -2,7 +2,7 @@
 // Collects the cells of a table, and computes the column widths.
 #include "columns.h"
 
-#include "escape.h"
+#include "base/os/escape.h"
 
 #include <stdlib.h>
 #include <string.h>

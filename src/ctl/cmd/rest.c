@@ -2,7 +2,7 @@
 #include "rest.h"
 
 #include "base/format/exact_json.h"
-#include "escape.h"
+#include "base/os/escape.h"
 
 #include <stdarg.h>
 #include <stdlib.h>

@@ -3,6 +3,7 @@
 // directives and reads its reports.
 #include "supervisor.h"
 
+#include "base/os/subprocess.h"
 #include "base/os/timer.h"
 #include "orphan.h"
 #include "process_tree.h"
@@ -88,7 +89,7 @@ static _Noreturn void become_command(const struct watch *watch, pid_t supervisor
     cgroup_enter(watch->cgroup);
     set_environment(watch);
     if (getppid() != supervisor || clock_boottime_ns() >= deadline_term_ns(&watch->deadline)) {
-        _exit(TASK_NOT_STARTED);
+        _exit(SUBPROCESS_NOT_STARTED);
     }
     send_report(watch, (struct report){.kind = REPORT_STARTED, .pid = getpid()});
     close(watch->runner);
@@ -254,7 +255,8 @@ static void execute_directive(struct watch *watch, const struct directive *direc
     if (directive->kind == DIRECTIVE_START) {
         watch->start = *directive;
         watch->deadline = directive->deadline;
-        watch->report = (struct report){.kind = REPORT_ENDED, .status = TASK_NOT_STARTED << 8};
+        watch->report =
+            (struct report){.kind = REPORT_ENDED, .status = SUBPROCESS_NOT_STARTED << 8};
         watch->is_busy = true;
         watch->has_warned = false;
         watch->killed_ns = 0;

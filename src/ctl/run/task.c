@@ -2,7 +2,7 @@
 // The task that executes a command line.
 #include "task.h"
 
-#include "ctl/cmd/escape.h"
+#include "base/os/subprocess.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -15,14 +15,7 @@
 
 static int execute(const void *context)
 {
-    char *const *command = context;
-    execvp(command[0], command);
-    int error = errno;
-    char *name = escape_copy(command[0]);
-    dprintf(STDERR_FILENO, "actorctl: cannot run %s: %s\n", name != NULL ? name : "the command",
-            strerror(error));
-    free(name);
-    return error == ENOENT ? TASK_NOT_FOUND : TASK_NOT_STARTED;
+    return subprocess_execute(context);
 }
 
 struct task task_from_command(char *const *command)

@@ -57,6 +57,4 @@ void task_clean_up(const struct task *task);
 // logging the error.
 void *task_share_memory(size_t size);
 
-enum { TASK_NOT_STARTED = 126, TASK_NOT_FOUND = 127 }; // exit statuses, as in shells
-
 #endif

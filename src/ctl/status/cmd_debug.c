@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Fetches and prints the agent's diagnostics.
-#include "ctl/cmd/escape.h"
+#include "base/os/escape.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "overview.h"

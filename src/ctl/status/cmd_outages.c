@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Implements `actorctl outages`: ranks the names by their outages, lists those of one, or lists
 // the groups of all.
+#include "base/os/escape.h"
 #include "ctl/cmd/columns.h"
-#include "ctl/cmd/escape.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "overview.h"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Formats groups, members and events as tables and lines.
 #include "base/format/exact_json.h"
+#include "base/os/escape.h"
 #include "ctl/client/subscribe.h"
 #include "ctl/cmd/cmd_check.h"
 #include "ctl/cmd/columns.h"
-#include "ctl/cmd/escape.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "overview.h"

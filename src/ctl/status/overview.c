@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "overview.h"
 
+#include "base/os/escape.h"
 #include "ctl/cmd/cmd_check.h"
-#include "ctl/cmd/escape.h"
 #include "ctl/cmd/rest.h"
 
 #include <stdarg.h>

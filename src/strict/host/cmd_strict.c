@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Commands for strict (Raft-replicated) groups: access to shared objects, and membership changes.
+#include "base/os/escape.h"
 #include "cmd_backup.h"
-#include "ctl/cmd/escape.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "results.h"
@@ -197,7 +197,7 @@ static int change_nodes(const struct agent *agent, const struct args *args, cons
     return status;
 }
 
-// Asks the agent to write the backup file itself, which is the only method in release 0.2.0.
+// Asks the agent to write the backup file itself, for a user who may not write there.
 static int back_up_in_agent(const struct agent *agent, const struct args *args)
 {
     json_t *body = json_pack("{s:s, s:s}", "do", "backup", "what", args->arguments[1]);

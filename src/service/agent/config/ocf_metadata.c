@@ -2,7 +2,7 @@
 #include "ocf_metadata.h"
 
 #include "base/format/duration.h"
-#include "daemon/base/program_output.h"
+#include "base/os/subprocess.h"
 
 #include <expat.h>
 #include <stdio.h>
@@ -95,7 +95,7 @@ json_t *ocf_metadata_read(const char *root, const char *path)
         return NULL;
     }
     setenv("OCF_ROOT", root, 0);
-    char *text = program_output((const char *[]){path, "meta-data", NULL});
+    char *text = subprocess_output((const char *[]){path, "meta-data", NULL});
     json_t *metadata = text != NULL ? parse(text) : NULL;
     free(text);
     return metadata;

@@ -3,9 +3,9 @@
 
 #include "base/os/ip_prefix.h"
 #include "base/os/path.h"
+#include "base/os/subprocess.h"
 #include "base/os/watchdog_device.h"
 #include "base/util/watchdog_times.h"
-#include "daemon/base/program_output.h"
 #include "daemon/config/raw_values.h"
 #include "ocf_metadata.h"
 
@@ -285,7 +285,7 @@ static void check_restart_policy(const json_t *resource, const char *where,
                                  struct diagnostics *warnings)
 {
     const char *name = text_of(resource, "name"), *policy = "";
-    char *text = program_output(
+    char *text = subprocess_output(
         (const char *[]){text_of(resource, "engine"), "container", "inspect", name, NULL});
     json_t *description = json_loads(text, 0, NULL);
     json_unpack(description, "[{s:{s:{s:s}}}]", "HostConfig", "RestartPolicy", "Name", &policy);

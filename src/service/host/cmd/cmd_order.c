@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Orders for the whole group. The agent carries them out, and these commands print its progress.
 #include "base/os/clock.h"
-#include "ctl/cmd/escape.h"
+#include "base/os/escape.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 
@@ -27,7 +27,7 @@ static bool has_state(const json_t *order, const char *wanted)
     return state != NULL && strcmp(state, wanted) == 0;
 }
 
-// Whether the agent has yet to learn where the service is. One of release 0.5.0 never reports that.
+// Whether the agent has yet to learn where the service is.
 static bool awaits_hosts(const json_t *order)
 {
     const json_t *service = json_object_get(order, "service");

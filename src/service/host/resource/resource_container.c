@@ -2,9 +2,9 @@
 // An existing Docker or Podman container, controlled through the engine's command line.
 #include "resource.h"
 
+#include "base/os/subprocess.h"
 #include "base/util/time_units.h"
 #include "ctl/run/cgroup.h"
-#include "ctl/run/subprocess.h"
 
 #include <dirent.h>
 #include <fcntl.h>

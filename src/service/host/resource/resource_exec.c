@@ -4,8 +4,8 @@
 
 #include "base/os/path.h"
 #include "base/os/standalone.h"
+#include "base/os/subprocess.h"
 #include "base/util/time_units.h"
-#include "ctl/run/subprocess.h"
 
 #include <curl/curl.h>
 #include <errno.h>
@@ -86,7 +86,7 @@ int resource_run_command(const void *context)
     }
     subprocess_unblock_signals();
     const struct task task = task_from_command((char *const *)words);
-    return become_user(resource) ? task.run(task.context) : TASK_NOT_STARTED;
+    return become_user(resource) ? task.run(task.context) : SUBPROCESS_NOT_STARTED;
 }
 
 static void init_command(struct resource *resource)

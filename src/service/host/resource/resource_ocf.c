@@ -2,8 +2,8 @@
 // A resource that an OCF resource agent controls (Open Cluster Framework, resource agent API 1.1).
 #include "resource.h"
 
+#include "base/os/subprocess.h"
 #include "base/util/time_units.h"
-#include "ctl/run/subprocess.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -66,7 +66,7 @@ static int run_agent(struct resource *resource, const char *action, int64_t inte
 
 static bool is_missing(int code)
 {
-    return code == TASK_NOT_STARTED || code == TASK_NOT_FOUND;
+    return code == SUBPROCESS_NOT_STARTED || code == SUBPROCESS_NOT_FOUND;
 }
 
 // These codes mean that the agent has not touched the resource.

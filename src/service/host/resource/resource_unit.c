@@ -3,7 +3,7 @@
 #include "resource.h"
 
 #include "base/os/clock.h"
-#include "ctl/run/subprocess.h"
+#include "base/os/subprocess.h"
 
 #include <errno.h>
 #include <fcntl.h>

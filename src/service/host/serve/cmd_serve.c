@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // `actorctl serve`: runs the services that the configuration file declares, and applies reloads.
+#include "base/os/subprocess.h"
 #include "base/util/time_units.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/client/subscribe.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "ctl/run/process_tree.h"
-#include "ctl/run/subprocess.h"
 #include "guardian.h"
 #include "keeper.h"
 #include "reload_plan.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "unit_files.h"
 
-#include "ctl/run/subprocess.h"
+#include "base/os/subprocess.h"
 
 #include <errno.h>
 #include <stdio.h>

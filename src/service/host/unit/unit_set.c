@@ -2,7 +2,7 @@
 #include "unit_set.h"
 
 #include "base/os/clock.h"
-#include "ctl/run/subprocess.h"
+#include "base/os/subprocess.h"
 #include "unit_bus.h"
 #include "unit_cgroup.h"
 

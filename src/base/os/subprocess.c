@@ -2,8 +2,9 @@
 #include "subprocess.h"
 
 #include "base/os/clock.h"
-#include "task.h"
+#include "escape.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -11,16 +12,28 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { POLL_MS = 2 };
+enum { POLL_MS = 2, OUTPUT_TIMEOUT_MS = 5000, OUTPUT_MAX_BYTES = 1 << 20 };
 
 void subprocess_unblock_signals(void)
 {
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
+}
+
+int subprocess_execute(const char *const *words)
+{
+    execvp(words[0], (char *const *)words);
+    int error = errno;
+    char *name = escape_copy(words[0]);
+    dprintf(STDERR_FILENO, "actorctl: cannot run %s: %s\n", name != NULL ? name : "the command",
+            strerror(error));
+    free(name);
+    return error == ENOENT ? SUBPROCESS_NOT_FOUND : SUBPROCESS_NOT_STARTED;
 }
 
 static _Noreturn void become_program(const struct subprocess *call, int output)
@@ -35,8 +48,7 @@ static _Noreturn void become_program(const struct subprocess *call, int output)
         signal(SIGTERM, SIG_IGN);
     }
     subprocess_unblock_signals();
-    const struct task task = task_from_command((char *const *)call->words);
-    _exit(task.run(task.context));
+    _exit(subprocess_execute(call->words));
 }
 
 // Passes each complete line read from `fd` to call->on_line, then closes `fd`.
@@ -61,7 +73,15 @@ static void read_lines(const struct subprocess *call, int fd)
     fclose(output);
 }
 
-static int await_exit(const struct subprocess *call, pid_t pid)
+static bool is_full(int output)
+{
+    struct stat status;
+    return output >= 0 && fstat(output, &status) == 0 && status.st_size > OUTPUT_MAX_BYTES;
+}
+
+// The program is killed at its timeout, or when it has filled the file `limited`, unless that is
+// -1.
+static int await_exit(const struct subprocess *call, pid_t pid, int limited)
 {
     int status = 0, options = call->timeout_ms > 0 ? WNOHANG : 0;
     int64_t since_ns = clock_monotonic_ns();
@@ -70,7 +90,8 @@ static int await_exit(const struct subprocess *call, pid_t pid)
     while ((ended = waitpid(pid, &status, options)) == 0) {
         if (call->may_wait != NULL && call->may_wait(call->context)) {
             since_ns = clock_monotonic_ns();
-        } else if (clock_monotonic_ns() - since_ns >= call->timeout_ms * NS_PER_MS) {
+        } else if (clock_monotonic_ns() - since_ns >= call->timeout_ms * NS_PER_MS ||
+                   is_full(limited)) {
             kill(pid, SIGKILL);
             options = 0;
             is_overdue = true;
@@ -88,15 +109,42 @@ int subprocess_run(const struct subprocess *call)
 {
     int output = call->on_line != NULL ? memfd_create("output", MFD_CLOEXEC) : -1;
     if (call->on_line != NULL && output < 0) {
-        return TASK_NOT_STARTED;
+        return SUBPROCESS_NOT_STARTED;
     }
     pid_t pid = fork();
     if (pid == 0) {
         become_program(call, output);
     }
-    int status = pid > 0 ? await_exit(call, pid) : TASK_NOT_STARTED;
+    int status = pid > 0 ? await_exit(call, pid, -1) : SUBPROCESS_NOT_STARTED;
     if (call->on_line != NULL) {
         read_lines(call, output);
     }
     return status;
+}
+
+char *subprocess_output(const char *const *words)
+{
+    const struct subprocess call = {
+        .words = words, .is_quiet = true, .timeout_ms = OUTPUT_TIMEOUT_MS};
+    int output = memfd_create("output", MFD_CLOEXEC);
+    if (output < 0) {
+        return NULL;
+    }
+
+    pid_t pid = fork();
+    if (pid == 0) {
+        setpgid(0, 0);
+        become_program(&call, output);
+    }
+    if (pid > 0) {
+        await_exit(&call, pid, output);
+        kill(-pid, SIGKILL);
+    }
+
+    char *text = calloc(1, OUTPUT_MAX_BYTES + 1);
+    if (text != NULL && pread(output, text, OUTPUT_MAX_BYTES, 0) < 0) {
+        text[0] = '\0';
+    }
+    close(output);
+    return text;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Makes text from other nodes safe to print on a terminal and in line-based output.
-#ifndef CTL_CMD_ESCAPE_H
-#define CTL_CMD_ESCAPE_H
+#ifndef BASE_OS_ESCAPE_H
+#define BASE_OS_ESCAPE_H
 
 #include <stdio.h>
 
