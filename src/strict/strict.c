@@ -41,8 +41,6 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
         return leader_rpc_receive_request(&s->rpc, from, body, len);
     case FRAME_RPC_RESPONSE:
         return leader_rpc_receive_response(&s->rpc, body, len);
-    case FRAME_BOOTSTRAP_VOTE:
-        return len == 8; // a rejection would only make the sender reconnect
     case FRAME_BOOTSTRAP_REPORT:
         return bootstrap_driver_receive_report(&s->membership, from, body, len);
     case FRAME_HELLOS:

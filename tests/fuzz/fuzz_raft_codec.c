@@ -35,7 +35,6 @@ static void check_message(const uint8_t *bytes, size_t len)
         struct buffer written = {0};
         assert(raft_codec_encode(&written, NULL, &m) && buffer_len(&written) == len);
         assert(raft_codec_decode(&again, &entries, &capacity, buffer_front(&written), len));
-        assert(!raft_codec_is_legacy(buffer_front(&written), len));
         assert(m.type == again.type && m.from == again.from && m.term == again.term &&
                m.index == again.index && m.index_term == again.index_term &&
                m.index_hint == again.index_hint && m.commit == again.commit &&

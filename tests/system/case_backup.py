@@ -87,7 +87,7 @@ def backup_is_the_callers(world: World) -> None:
 
 @case(seconds=2)
 def backup_routes(world: World) -> None:
-    """The request of 0.2.0 still writes a file. A download needs the current export, and an offset within it."""
+    """The action `backup` writes a file. A download needs the current export, and an offset within it."""
     node = start_member(world)
     check(post(node, do="backup", what=str(world.dir / "old.db"))[1]["result"] == "done", "the backup fails")
     check(is_intact(world.dir / "old.db"), "the backup is incomplete")
@@ -109,7 +109,7 @@ def backup_needs_a_store(world: World) -> None:
 
 @case(seconds=2)
 def backup_into_the_agents_directory(world: World) -> None:
-    """The agent writes the file where only the agent may, as in 0.2.0."""
+    """The agent writes the file where only the agent may."""
     if os.geteuid() != 0:
         raise Skip("another user needs root")
     node, program = start_member(world), copy_program(ACTORCTL, world.dir / "ctl")
@@ -121,17 +121,10 @@ def backup_into_the_agents_directory(world: World) -> None:
 
 
 @case(seconds=1)
-def backup_from_an_old_agent(world: World) -> None:
-    """An agent that refuses the export as 0.2.0 does gets the request of 0.2.0."""
-    requests = []
-
-    def respond(request: dict) -> tuple[int, object]:
-        requests.append(request)
-        return (200, {"result": "done"}) if request["do"] == "backup" else (400, {"error": '"do" is create, add'})
-
-    done = back_up_from_mock(world, respond)
-    check(done.returncode == 0 and requests[-1] == {"do": "backup", "what": "copy.db"}, f"{done} {requests}")
-    check("the agent writes" in done.stderr and not list(world.dir.glob("copy.db*")), f"{done}")
+def refused_export_is_reported(world: World) -> None:
+    """If the agent refuses the export, actorctl prints its error and leaves no file."""
+    done = back_up_from_mock(world, lambda _: (400, {"error": "not today"}))
+    check(done.returncode == 1 and "not today" in done.stderr and not list(world.dir.glob("copy.db*")), f"{done}")
 
 
 @case(seconds=1)

@@ -113,8 +113,7 @@ static void deliver(uint32_t from, uint32_t to)
         struct hello hello = {.id = sender->bootstrap.id,
                               .cluster = sender->cluster,
                               .expect = world.expect,
-                              .may_vote = sender->bootstrap.may_vote,
-                              .is_upgraded = true};
+                              .may_vote = sender->bootstrap.may_vote};
         discovery_record_hello(others, name, &hello, world.tick * TICK_MS * NS_PER_MS);
         path->hello_tick = world.tick + latency(from, to);
     }

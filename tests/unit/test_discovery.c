@@ -5,6 +5,7 @@
 #include "harness/test.h"
 #include "strict/cluster/discovery.h"
 #include "strict/cluster/peer_record.h"
+#include "strict/replica/raft_codec.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -18,7 +19,6 @@ static const struct hello full = {
     .may_vote = true,
     .wants_to_join = true,
     .wants_reply = true,
-    .is_upgraded = true,
     .endpoints = {"tcp:192.0.2.1:4711", "tcp:[2001:db8::1]:4711", "unix:/run/actord/strict",
                   "host:1"},
 };
@@ -28,7 +28,6 @@ static bool is_same(const struct hello *a, const struct hello *b)
     return a->id == b->id && a->cluster == b->cluster && a->expect == b->expect &&
            a->version == b->version && a->may_vote == b->may_vote &&
            a->wants_to_join == b->wants_to_join && a->wants_reply == b->wants_reply &&
-           a->is_upgraded == b->is_upgraded &&
            memcmp(a->endpoints, b->endpoints, sizeof a->endpoints) == 0;
 }
 
@@ -45,6 +44,17 @@ TEST(a_hello_is_read_as_it_was_written)
         ck_assert(discovery_parse_hello(&parsed, text, len));
         ck_assert(is_same(&parsed, hellos[i]));
     }
+}
+
+// Release 0.13.0 never adds a node whose hello lacks the flag. Stored records may lack it.
+TEST(flag_n_is_written_but_not_required)
+{
+    static const char stored[] = "strict 1 1 0 3 0 v-";
+    char text[HELLO_MAX];
+    struct hello parsed;
+    ck_assert(discovery_parse_hello(&parsed, stored, sizeof stored - 1));
+    discovery_write_hello(&parsed, text, sizeof text);
+    ck_assert_str_eq(text, "strict 1 0000000000000001 0000000000000000 3 0 vn-");
 }
 
 // An endpoint that does not fit is left out, and never truncated.
@@ -128,4 +138,26 @@ TEST(a_record_is_read_only_if_it_is_whole)
     }
     ck_assert_str_eq(record.name, "node one");
     ck_assert(is_same(&record.hello, &full));
+}
+
+CASE("Raft messages");
+
+// Release 0.13.0 ignores a message without the flag.
+TEST(flag_8_is_written_and_required)
+{
+    struct raft_message message = {.type = RAFT_APPEND};
+    struct raft_entry *entries = NULL;
+    uint32_t capacity = 0;
+    struct buffer encoded = {0};
+    uint8_t bytes[100];
+    ck_assert(raft_codec_encode(&encoded, NULL, &message));
+    size_t len = buffer_len(&encoded);
+    ck_assert_uint_le(len, sizeof bytes);
+    memcpy(bytes, buffer_front(&encoded), len);
+    buffer_free(&encoded);
+
+    ck_assert_uint_eq(bytes[1], 8);
+    ck_assert(raft_codec_decode(&message, &entries, &capacity, bytes, len));
+    bytes[1] = 0;
+    ck_assert(!raft_codec_decode(&message, &entries, &capacity, bytes, len));
 }

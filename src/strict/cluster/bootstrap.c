@@ -64,8 +64,7 @@ static const struct bootstrap_report *report_of(const struct bootstrap *b,
     return counts ? &peer->report : NULL;
 }
 
-// Counts the nodes that can take part in forming the cluster, and computes the quorum. Nodes of
-// release 0.2.0 never respond, but count as present: they might form a cluster of their own.
+// Counts the nodes that can take part in forming the cluster, and computes the quorum.
 struct bootstrap_census bootstrap_count(const struct bootstrap *b, const struct neighbours *others,
                                         int64_t now_ns)
 {
@@ -76,7 +75,7 @@ struct bootstrap_census bootstrap_count(const struct bootstrap *b, const struct 
         const struct bootstrap_report *report = report_of(b, peer);
         if (bootstrap_is_candidate(b, others, peer, now_ns)) {
             census.present++;
-            census.connected += peer->is_up && peer->hello.is_upgraded;
+            census.connected += peer->is_up;
         } else if (peer->hello.cluster != 0 && peer->last_hello_ns != 0 &&
                    !discovery_is_replaced(others, peer)) {
             census.founded = peer;

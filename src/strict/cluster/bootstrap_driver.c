@@ -79,7 +79,7 @@ static void send_report(struct membership *m, bool is_due)
     memcpy(m->sent_report, bytes, sizeof bytes);
     for (uint32_t i = 0; i < m->others.count; i++) {
         const struct hello *hello = &m->others.list[i]->hello;
-        if (hello->is_upgraded && hello->cluster == 0) {
+        if (hello->cluster == 0) {
             mesh_send(replica_mesh(m->config.replica), hello->id, FRAME_BOOTSTRAP_REPORT, &body, 1);
         }
     }

@@ -10,16 +10,16 @@
 #include <string.h>
 
 // The prefix of a hello (a node's discovery announcement). The whole format is "strict 1 ID CLUSTER
-// EXPECT VERSION FLAGS ENDPOINT...", with hexadecimal ids.
+// EXPECT VERSION FLAGS ENDPOINT...", with hexadecimal ids. The flag n is always written, because
+// release 0.13.0 adds no node without it. It is not required, because stored records may lack it.
 static const char begin[] = "strict 1 ";
 
 size_t discovery_write_hello(const struct hello *hello, char *text, size_t size)
 {
-    int len =
-        snprintf(text, size, "%s%016" PRIx64 " %016" PRIx64 " %" PRIu32 " %" PRIu32 " %s%s%s%s-",
-                 begin, hello->id, hello->cluster, hello->expect, hello->version,
-                 hello->may_vote ? "v" : "", hello->wants_to_join ? "w" : "",
-                 hello->wants_reply ? "a" : "", hello->is_upgraded ? "n" : "");
+    int len = snprintf(
+        text, size, "%s%016" PRIx64 " %016" PRIx64 " %" PRIu32 " %" PRIu32 " %s%s%sn-", begin,
+        hello->id, hello->cluster, hello->expect, hello->version, hello->may_vote ? "v" : "",
+        hello->wants_to_join ? "w" : "", hello->wants_reply ? "a" : "");
     size_t used = (size_t)len;
     for (int i = 0; i < HELLO_ENDPOINTS_MAX && hello->endpoints[i][0] != '\0'; i++) {
         if (used + strlen(hello->endpoints[i]) + 2 > size) {
@@ -63,7 +63,6 @@ bool discovery_parse_hello(struct hello *hello, const char *bytes, size_t len)
     hello->may_vote = strchr(flags, 'v') != NULL;
     hello->wants_to_join = strchr(flags, 'w') != NULL;
     hello->wants_reply = strchr(flags, 'a') != NULL;
-    hello->is_upgraded = strchr(flags, 'n') != NULL;
     for (int i = 0; i < HELLO_ENDPOINTS_MAX && rest != NULL; i++) {
         snprintf(hello->endpoints[i], HELLO_ENDPOINT_TEXT_MAX, "%s", strsep(&rest, " "));
     }

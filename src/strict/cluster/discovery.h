@@ -24,7 +24,6 @@ struct hello {
     bool may_vote;
     bool wants_to_join; // the node wants to be a member
     bool wants_reply;   // the node asks all other nodes to announce themselves
-    bool is_upgraded;   // the node is newer than release 0.2.0, which is not supported
     // Where the node can be dialled; "" ends the list.
     char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX];
 };
@@ -49,10 +48,9 @@ struct neighbour {
     // When the node's last announcement arrived; 0: never, as the node is known only from the store
     // or from another node.
     int64_t last_hello_ns;
-    bool is_up;          // a connection is established
-    bool is_dialled;     // this member has the node's endpoints and keeps trying to connect to it
-    bool is_unsupported; // the node's last announcement showed release 0.2.0, which was logged
-    bool has_report;     // `report` holds Paxos state that arrived on the current connection
+    bool is_up;      // a connection is established
+    bool is_dialled; // this member has the node's endpoints and keeps trying to connect to it
+    bool has_report; // `report` holds Paxos state that arrived on the current connection
     struct bootstrap_report report;
 };
 

@@ -90,14 +90,6 @@ uint64_t membership_id_to_remove(const struct membership *m, const char *name)
     return membership_id(m, name);
 }
 
-// Returns whether a node is known to run a release after 0.2.0. Only such a node is admitted, or
-// sent FRAME_HELLOS, at which release 0.2.0 would reconnect again and again.
-static bool is_upgraded(const struct membership *m, uint64_t id)
-{
-    const struct neighbour *peer = discovery_find(&m->others, id);
-    return id == replica_id(replica_of(m)) || (peer != NULL && peer->hello.is_upgraded);
-}
-
 bool membership_has_leader(const struct membership *m)
 {
     uint64_t leader = raft_leader(replica_raft(replica_of(m)));
@@ -121,8 +113,7 @@ static struct hello own_hello(const struct membership *m)
                           .expect = m->config.expect,
                           .version = m->config.version,
                           .may_vote = m->config.votes,
-                          .wants_to_join = !m->is_dismissed && replica_now_ns() >= m->rejoin_ns,
-                          .is_upgraded = true};
+                          .wants_to_join = !m->is_dismissed && replica_now_ns() >= m->rejoin_ns};
     memcpy(hello.endpoints, m->endpoints, sizeof hello.endpoints);
     return hello;
 }
@@ -259,10 +250,8 @@ static bool send_hello(struct membership *m, bool wants_reply)
     struct hello hello = own_hello(m);
     uv_buf_t body = uv_buf_init(text, (unsigned)peer_record_write(text, m->config.name, &hello));
     for (uint32_t i = 0; i < m->others.count; i++) {
-        const struct hello *to = &m->others.list[i]->hello;
-        if (to->is_upgraded) {
-            mesh_send(replica_mesh(replica_of(m)), to->id, FRAME_HELLOS, &body, 1);
-        }
+        uint64_t to = m->others.list[i]->hello.id;
+        mesh_send(replica_mesh(replica_of(m)), to, FRAME_HELLOS, &body, 1);
     }
     m->announced_cluster = hello.cluster;
     m->are_peers_changed = true;
@@ -320,36 +309,21 @@ static void poll_hello(struct membership *m, int64_t now_ns)
     replica_schedule_poll(replica_of(m), m->hello_ns);
 }
 
-// Logs one warning when a node announces release 0.2.0 (rule Q19).
-static void note_release(const struct membership *m, struct neighbour *peer)
-{
-    if (!peer->hello.is_upgraded && !peer->is_unsupported) {
-        char text[256];
-        snprintf(text, sizeof text,
-                 "node %s runs release 0.2.0 or older, which is not supported, so it cannot vote "
-                 "or join with this node; upgrade or stop that node",
-                 peer->name);
-        m->config.log(m->config.context, LOG_WARNING, text);
-    }
-    peer->is_unsupported = !peer->hello.is_upgraded;
-}
-
 static void learn_hello(struct membership *m, const char *name, const struct hello *hello)
 {
     const struct mesh *mesh = replica_mesh(replica_of(m));
-    bool was_upgraded = is_upgraded(m, hello->id);
+    bool was_known = discovery_find(&m->others, hello->id) != NULL;
     struct neighbour *peer = discovery_record_hello(&m->others, name, hello, replica_now_ns());
     if (peer == NULL) {
         return;
     }
-    note_release(m, peer);
     peer->is_up = mesh_is_up(mesh, hello->id);
     // Prefer the cluster id from the connection's handshake: the announcement may be out of date.
     if (mesh_cluster(mesh, hello->id) != 0) {
         peer->hello.cluster = mesh_cluster(mesh, hello->id);
     }
     update_dialling(m, peer, true);
-    if (peer->is_up && hello->is_upgraded && !was_upgraded) {
+    if (peer->is_up && !was_known) {
         send_records(m, hello->id);
     }
     m->are_peers_changed = true;
@@ -404,7 +378,7 @@ void membership_on_connection(struct membership *m, uint64_t id, uint64_t cluste
     peer->is_up = is_up;
     peer->has_report = false;
     peer->hello.cluster = cluster != 0 ? cluster : peer->hello.cluster;
-    if (is_up && peer->hello.is_upgraded) {
+    if (is_up) {
         send_records(m, id);
     }
 }
@@ -517,29 +491,23 @@ static struct promotion_node describe(struct membership *m, const struct raft_me
 
 bool membership_admit(struct membership *m, uint64_t id)
 {
-    if (is_member(latest_members(m), id) || is_upgraded(m, id)) {
+    if (is_member(latest_members(m), id) || id == replica_id(replica_of(m)) ||
+        discovery_find(&m->others, id) != NULL) {
         return true;
     }
+
     char text[256];
-    const char *name = membership_name(m, id);
-    if (name != NULL) {
-        snprintf(text, sizeof text,
-                 "cannot add node %s: it runs release 0.2.0 or older, which is not supported; "
-                 "upgrade the node",
-                 name);
-    } else {
-        snprintf(text, sizeof text,
-                 "cannot add node %016" PRIx64 ": the leader has not heard from it, so its release "
-                 "is unknown; check the node's connection and try again",
-                 id);
-    }
+    snprintf(text, sizeof text,
+             "cannot add node %016" PRIx64 ": the leader has not heard from it; check the node's "
+             "connection and try again",
+             id);
     m->config.log(m->config.context, LOG_WARNING, text);
     return false;
 }
 
 static bool may_join(const struct membership *m, const struct neighbour *peer)
 {
-    return peer->is_up && peer->hello.is_upgraded && wants_to_join(m, peer);
+    return peer->is_up && wants_to_join(m, peer);
 }
 
 // Returns whether a majority of the voters is connected and has not restarted under a new id. A

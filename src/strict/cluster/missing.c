@@ -47,9 +47,6 @@ static const char *find_reason(const struct membership *m, uint64_t id, const ch
     const struct mesh *mesh = replica_mesh(m->config.replica);
     const struct neighbour *peer = discovery_find(&m->others, id);
     *address = peer != NULL ? peer->hello.endpoints[0] : "";
-    if (mesh_is_up(mesh, id) && peer != NULL && peer->is_unsupported) {
-        return "the node runs release 0.2.0 or older; upgrade it";
-    }
     if (mesh_is_up(mesh, id)) {
         return is_silent(m, id, now_ns) ? "connected, but not responding" : NULL;
     }
@@ -129,7 +126,7 @@ static void describe_neighbours(const struct membership *m, struct missing_repor
             snprintf(text, sizeof text, "the node expects %" PRIu32 " nodes, not %" PRIu32,
                      peer->hello.expect, m->config.expect);
             reason = text;
-        } else if (reason != NULL && !peer->is_unsupported && strncmp(address, "127.", 4) == 0) {
+        } else if (reason != NULL && strncmp(address, "127.", 4) == 0) {
             snprintf(text, sizeof text, "%s; nodes on different hosts need --strict-key", reason);
             reason = text;
         }

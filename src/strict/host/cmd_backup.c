@@ -12,18 +12,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { HTTP_OK = 200, HTTP_BAD_REQUEST = 400 };
+enum { HTTP_OK = 200 };
 enum { EXPORT_S = 60 }; // default time limit for the agent to copy its database
 
 struct download {
     struct agent agent;
     char path[512]; // URL path of the group's /strict resource
     const char *file;
-    int fd;           // the temporary file that receives the download
+    FILE *out;        // the temporary file that receives the download
     json_int_t id;    // the agent's ID for the exported copy
     json_int_t bytes; // total size of the exported copy
     json_t *response; // the agent's response to the export, or NULL
-    bool is_unsupported;
 };
 
 static int fail_file(const char *file, int error)
@@ -57,11 +56,8 @@ static int start_export(struct download *download)
     }
     json_t *response = json_loads(text, 0, NULL);
     int status = STATUS_OK;
-    download->is_unsupported = code == HTTP_BAD_REQUEST;
-    if (download->is_unsupported) {
-        status = STATUS_REFUSED;
-    } else if (json_unpack(response, "{s:{s:I, s:I}}", "answer", "id", &download->id, "bytes",
-                           &download->bytes) != 0) {
+    if (json_unpack(response, "{s:{s:I, s:I}}", "answer", "id", &download->id, "bytes",
+                    &download->bytes) != 0) {
         status = fail_response(response);
     }
     download->response = response;
@@ -94,19 +90,6 @@ static int request_part(const struct download *download, json_int_t offset, FILE
 
 // --- The file ------------------------------------------------------------------------------------
 
-static bool write_all(int fd, const char *bytes, size_t len)
-{
-    while (len > 0) {
-        ssize_t written = write(fd, bytes, len);
-        if (written < 0) {
-            return false;
-        }
-        bytes += written;
-        len -= (size_t)written;
-    }
-    return true;
-}
-
 static int append_part(const struct download *download, json_int_t *offset)
 {
     char *bytes = NULL;
@@ -122,7 +105,7 @@ static int append_part(const struct download *download, json_int_t *offset)
         json_t *response = json_loadb(bytes, len, 0, NULL);
         status = fail_response(response);
         json_decref(response);
-    } else if (status == STATUS_OK && !write_all(download->fd, bytes, len)) {
+    } else if (status == STATUS_OK && fwrite(bytes, 1, len, download->out) != len) {
         status = fail_file(download->file, errno);
     }
     *offset += (json_int_t)len;
@@ -152,34 +135,29 @@ static int transfer(struct download *download, const char *temporary)
     if (status != STATUS_OK) {
         return status;
     }
-    if (fsync(download->fd) != 0 || rename(temporary, download->file) != 0) {
+    if (fflush(download->out) != 0 || fsync(fileno(download->out)) != 0 ||
+        rename(temporary, download->file) != 0) {
         return fail_file(download->file, errno);
     }
     sync_directory(download->file);
     return STATUS_OK;
 }
 
-// Creates a temporary file next to `file`. Returns its descriptor, or a negative errno (-EEXIST if
-// `file` already exists).
-static int open_temporary(const char *file, char temporary[PATH_MAX])
+// Creates a temporary file next to `file`. Returns NULL and sets errno on a failure, to EEXIST if
+// `file` already exists.
+static FILE *open_temporary(const char *file, char temporary[PATH_MAX])
 {
     struct stat about;
     if (lstat(file, &about) == 0) {
-        return -EEXIST;
+        errno = EEXIST;
+        return NULL;
     }
     if (snprintf(temporary, PATH_MAX, "%s.unfinished-XXXXXX", file) >= PATH_MAX) {
-        return -ENAMETOOLONG;
+        errno = ENAMETOOLONG;
+        return NULL;
     }
     int fd = mkostemp(temporary, O_CLOEXEC);
-    return fd >= 0 ? fd : -errno;
-}
-
-static bool fall_back_to_agent(const char *reason)
-{
-    fprintf(stderr,
-            "actorctl: %s, so the agent writes the file itself; its sandbox must allow that path\n",
-            reason);
-    return false;
+    return fd >= 0 ? fdopen(fd, "w") : NULL;
 }
 
 // Reports a written backup as the agent does when it writes the file. Returns the exit status.
@@ -203,22 +181,24 @@ bool cmd_backup_download(const struct agent *agent, const struct args *args, con
         return true;
     }
     download.agent.response_timeout_s = args->timeout_s > 0 ? (long)args->timeout_s + 1 : EXPORT_S;
-    download.fd = open_temporary(file, temporary);
-    if (download.fd == -EACCES && file[0] == '/') {
-        return fall_back_to_agent("this user may not write to that directory");
+    download.out = open_temporary(file, temporary);
+    if (download.out == NULL && errno == EACCES && file[0] == '/') {
+        fputs("actorctl: this user may not write to that directory, so the agent writes the file "
+              "itself; its sandbox must allow that path\n",
+              stderr);
+        return false;
     }
-    if (download.fd < 0) {
-        *status = fail_file(file, -download.fd);
+    if (download.out == NULL) {
+        *status = fail_file(file, errno);
         return true;
     }
     *status = transfer(&download, temporary);
-    close(download.fd);
+    fclose(download.out);
     if (*status != STATUS_OK) {
         unlink(temporary);
     } else {
         *status = report_written(download.response, args->is_json);
     }
     json_decref(download.response);
-    return !download.is_unsupported ||
-           fall_back_to_agent("the agent's version is too old to send its store");
+    return true;
 }

@@ -7,8 +7,7 @@
 
 // Downloads the backup to `file`, which is created atomically with mode 0600, and sets the exit
 // status in `status`. Returns false, after a notice on standard error, if the agent must write the
-// file instead: agents of release 0.2.0 cannot send a backup, and this user may lack write access
-// to the directory.
+// file instead, because this user lacks write access to the directory.
 bool cmd_backup_download(const struct agent *agent, const struct args *args, const char *file,
                          int *status);
 

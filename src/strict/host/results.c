@@ -38,7 +38,7 @@ static const struct wording {
      "actorctl strict status)",
      NOTHING, ""},
     {"denied", "", "version", "not all members support that version", NOTHING, ""},
-    {"denied", "", NULL, "the node must run a release after 0.2.0 (see the leader's log)", NOTHING,
+    {"denied", "", NULL, "the leader has not heard from the node; check its connection", NOTHING,
      ""},
 
     {"none", NULL, "withdraw", "this node has no waiting call ", ARGUMENT, ""},

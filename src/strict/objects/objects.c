@@ -407,8 +407,7 @@ void objects_save_begin(struct objects *objects)
     bytes_add(&head, span_of(RECORD_HEADER));
     bytes_add_varint(&head, objects->index);
     bytes_add_varint(&head, objects->version);
-    // Append the memory limit to the snapshot's header only if a log entry has set a limit. Without
-    // that field, release 0.2.0 can still read the snapshot.
+    // Append the memory limit to the snapshot's header only if a log entry has set a limit.
     if (objects->limit != 0) {
         bytes_add_varint(&head, objects->limit);
     }

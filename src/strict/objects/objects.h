@@ -159,8 +159,7 @@ size_t objects_command_end(uint8_t *buffer, size_t size, uint64_t session);
 size_t objects_command_version(uint8_t *buffer, size_t size, uint32_t version);
 // Encodes the command that sets the memory limit to `bytes_max` (1 to OBJECTS_LIMIT_MAX). After
 // that command, two things succeed even when memory is full: taking a lock, and a write that frees
-// as much as it adds. Do not use it while any member runs release 0.2.0, which would ignore the
-// command and fail to load later snapshots.
+// as much as it adds.
 size_t objects_command_limit(uint8_t *buffer, size_t size, size_t bytes_max);
 
 // --- Leases (TTLs) of locks, dict entries and sessions -----------------------------------------

@@ -15,7 +15,7 @@ enum {
     FLAG_OK = 1,
     FLAG_PRE = 2,
     FLAG_BY_TRANSFER = 4,
-    FLAG_NOT_LEGACY = 8, // set by every release after 0.2.0
+    FLAG_ALWAYS = 8, // release 0.13.0 ignores a message without it
     FLAG_PAIR = 16,
     // In an append: the leader tells the receiver that its recovery from data loss is complete. The
     // `index_hint` field then holds the id of that recovery (`catch_up`).
@@ -38,7 +38,7 @@ static void write_head(uint8_t *to, const struct raft_message *m)
                                 commit,  m->from,  (uint64_t)m->round_ns};
     to[0] = (uint8_t)m->type;
     to[1] = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->is_pre_vote ? FLAG_PRE : 0) |
-                      (m->by_transfer ? FLAG_BY_TRANSFER : 0) | FLAG_NOT_LEGACY |
+                      (m->by_transfer ? FLAG_BY_TRANSFER : 0) | FLAG_ALWAYS |
                       (m->is_pair ? FLAG_PAIR : 0) | (is_caught_up ? FLAG_CAUGHT_UP : 0));
     for (int i = 0; i < 7; i++) {
         be_store(to + 2 + 8 * i, numbers[i], 8);
@@ -125,7 +125,7 @@ static bool reserve_entries(struct raft_entry **entries, uint32_t *capacity, uin
 bool raft_codec_decode(struct raft_message *message, struct raft_entry **entries,
                        uint32_t *capacity, const uint8_t *bytes, size_t len)
 {
-    if (len < HEAD_BYTES || bytes[0] >= RAFT_MESSAGE_TYPES) {
+    if (len < HEAD_BYTES || bytes[0] >= RAFT_MESSAGE_TYPES || (bytes[1] & FLAG_ALWAYS) == 0) {
         return false;
     }
     read_head(message, bytes);
@@ -152,11 +152,6 @@ bool raft_codec_decode(struct raft_message *message, struct raft_entry **entries
     message->count = (uint32_t)count;
     message->entries = *entries;
     return len == 0;
-}
-
-bool raft_codec_is_legacy(const uint8_t *bytes, size_t len)
-{
-    return len >= HEAD_BYTES && (bytes[1] & FLAG_NOT_LEGACY) == 0;
 }
 
 size_t raft_codec_encode_members(const struct raft_members *members, uint8_t *bytes)

@@ -14,7 +14,6 @@ enum frame_type {
     FRAME_CALLS_REJECTED, // calls were rejected; the client must resend them
     FRAME_RPC_REQUEST,    // a request to the leader; see leader_rpc.h
     FRAME_RPC_RESPONSE,   // the leader's response
-    FRAME_BOOTSTRAP_VOTE, // ignored; only groups with nodes of release 0.2.0 send it
     FRAME_HELLOS = 64,    // the names and endpoints of the sender and of the members that it knows
     FRAME_BOOTSTRAP_REPORT, // the sender's Paxos state while a new cluster is being formed
     FRAME_DISMISSAL,        // tells the receiver that an operator has removed it from the cluster
@@ -32,8 +31,6 @@ bool raft_codec_encode(struct buffer *to, const struct raft *raft,
 // memory runs out.
 bool raft_codec_decode(struct raft_message *message, struct raft_entry **entries,
                        uint32_t *capacity, const uint8_t *bytes, size_t len);
-// Returns whether an encoded message is from release 0.2.0.
-bool raft_codec_is_legacy(const uint8_t *bytes, size_t len);
 
 // A member list takes 9 bytes per member. The writer returns the length; the reader returns false
 // for a malformed list.

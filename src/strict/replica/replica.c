@@ -142,11 +142,6 @@ void replica_schedule_poll(struct replica *r, int64_t at_ns)
 static bool receive_raft_message(struct replica *r, uint64_t from, const uint8_t *body, size_t len)
 {
     struct raft_message message;
-    // Release 0.2.0 neither reports its election timeout nor detects data loss, so leases and
-    // majorities with it would be unsafe (rule Q19).
-    if (raft_codec_is_legacy(body, len)) {
-        return true;
-    }
     if (!raft_codec_decode(&message, &r->entries, &r->entries_capacity, body, len) ||
         message.from != from) {
         return false;
