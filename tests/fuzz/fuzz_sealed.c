@@ -17,7 +17,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-enum { HAS_KEY = 1, IS_DAMAGED = 2, IS_LEGACY = 4, FOLLOWS_OUTAGE = 8, IS_CHECKED = 16 };
+enum { HAS_KEY = 1, IS_DAMAGED = 2, FOLLOWS_OUTAGE = 8, IS_CHECKED = 16 };
 enum { OWN_INCARNATION = 1, ACCEPTED_MAX = 1024 };
 
 static const struct seal_context context = {"actor", "g"};
@@ -139,7 +139,7 @@ static void run_timer(void)
 
 static void send_with_key(unsigned flags, struct span record)
 {
-    struct seal_header header = {.is_legacy = (flags & IS_LEGACY) != 0};
+    struct seal_header header = {0};
     header.incarnation = take_number(&record, 1);
     header.counter = take_number(&record, 8);
     header.time_s = (int64_t)take_number(&record, 4);

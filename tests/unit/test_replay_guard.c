@@ -31,7 +31,6 @@ struct node {
 struct packet {
     struct seal_header header;
     int64_t sent_ns;
-    const char *sender;
     size_t len; // 0: not a handshake
     uint8_t bytes[300];
     uint64_t accepted_by[NODES]; // the incarnation that has accepted the packet
@@ -73,7 +72,6 @@ static enum guard_verdict deliver(struct node *node, int index)
         ck_assert(handshake_read(&handshake, packet->bytes, packet->len));
         verdict = guard_receive_handshake(node->guard, &time, &packet->header, &handshake);
     } else {
-        plain.sender = packet->sender != NULL ? name_of(packet->sender) : NAME_NONE;
         verdict = guard_receive(node->guard, &time, &packet->header, &plain);
         if (verdict == GUARD_ACCEPT) {
             note_accepted(node, index);
@@ -500,48 +498,13 @@ TEST(an_earlier_response_does_not_pass_a_check)
     ck_assert_int_eq(b->gone, 1);
 }
 
-// --- K1: release 0.2.0 ---------------------------------------------------------------------------
-
-// Delivers a new packet of an old process to b.
-static enum guard_verdict deliver_old(uint64_t incarnation, const char *name)
-{
-    int index = sent_count++;
-    sent[index] = (struct packet){.header = {incarnation, (uint64_t)index, time_of(b).wall_s, true},
-                                  .sender = name};
-    return deliver(b, index);
-}
-
-TEST(old_process_is_rejected_and_reported_once)
-{
-    accepted = 0;
-    ck_assert_int_eq(deliver_old(999, NULL), GUARD_OLD_PACKET);
-    ck_assert_int_eq(deliver_old(999, "old"), GUARD_OLD_SENDER);
-    for (int minute = 0; minute < 120; minute++) {
-        run(NS_PER_MINUTE);
-        ck_assert_int_eq(deliver_old(999, "old"), GUARD_OLD_PACKET);
-    }
-    ck_assert_int_eq(deliver_old(998, "other"), GUARD_OLD_SENDER);
-    ck_assert_int_eq(accepted, 0);
-    ck_assert_int_eq(handshakes, 0);
-}
-
-TEST(old_packets_do_not_affect_an_upgraded_node)
-{
-    for (uint64_t incarnation = 900; incarnation < 999; incarnation++) {
-        deliver_old(incarnation, "a");
-    }
-    guard_note_departure(b->guard, name_of("nobody")); // recounts the group
-    ck_assert(!guard_is_crowded(b->guard));
-    ck_assert(has_accepted(b, say(a)));
-}
-
 // --- Bounds and random attacks -------------------------------------------------------------------
 
 TEST(replays_of_many_processes_evict_no_member)
 {
     int index = say(a), forged = sent_count++;
     for (uint64_t i = 0; i < 5000; i++) {
-        sent[forged] = (struct packet){.header = {1000000 + i, 1, 0, false}};
+        sent[forged] = (struct packet){.header = {1000000 + i, 1, 0}};
         now_ns++;
         deliver(b, forged);
     }

@@ -33,7 +33,7 @@ static int read_text(struct seal **seal, const char *text)
 static void set_up(void)
 {
     to = from;
-    sent = (struct seal_header){NONCE_MAX, UINT64_MAX - 1, UINT32_MAX, false};
+    sent = (struct seal_header){NONCE_MAX, UINT64_MAX - 1, UINT32_MAX};
     sender = hearer = NULL;
     ck_assert_int_eq(read_text(&sender, ONE), 0);
     ck_assert_int_eq(read_text(&hearer, ONE), 0);
@@ -66,7 +66,6 @@ static enum drop open_packet(const uint8_t *packet, size_t len)
         ck_assert_uint_eq(header.incarnation, sent.incarnation);
         ck_assert_uint_eq(header.counter, sent.counter);
         ck_assert_int_eq(header.time_s, sent.time_s);
-        ck_assert_int_eq(header.is_legacy, sent.is_legacy);
     }
     return drop;
 }
@@ -74,17 +73,23 @@ static enum drop open_packet(const uint8_t *packet, size_t len)
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("seal");
 
-TEST(a_packet_is_decrypted_with_its_header, .loops = 2)
+TEST(a_packet_is_decrypted_with_its_header)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];
-    sent.is_legacy = _i == 1;
     size_t len = seal_word("hello", packet);
     ck_assert_uint_eq(len, 5 + SEAL_OVERHEAD_BYTES);
     ck_assert(seal_is_encrypted(packet, len));
     ck_assert_ptr_null(memmem(packet, len, "hello", 5));
     ck_assert_int_eq(open_packet(packet, len), DROP_NONE);
-    packet[1] ^= 0x80; // neither kind of packet can pass for the other
-    ck_assert_int_eq(open_packet(packet, len), DROP_AUTHENTICATION);
+}
+
+// Release 0.13.0 drops a packet without the flag, so a mixed group would split.
+TEST(incarnation_carries_the_flag_for_handshakes)
+{
+    uint8_t packet[MESSAGE_MAX_BYTES];
+    sent.incarnation = 1;
+    seal_word("hello", packet);
+    ck_assert_mem_eq(packet + 1, "\x80\0\0\0\0\0\0\1", 8);
 }
 
 TEST(each_changed_byte_and_each_shorter_length_is_noticed)

@@ -168,8 +168,7 @@ void sealed_on_input(struct link_group *handle, const struct input *input)
     struct actor *actor = actor_of(handle);
     if (actor->guard != NULL && input->type == INPUT_TIMER) {
         on_timer(actor, input);
-    } else if (actor->guard != NULL &&
-               (input->type == INPUT_PEER_GONE || input->type == INPUT_PEER_MISSING)) {
+    } else if (actor->guard != NULL && input->type == INPUT_PEER_GONE) {
         on_gone(actor, input);
     } else if (actor->guard == NULL || input->type != INPUT_PEER_PRESENT) {
         driver_on_input(handle, input);
@@ -196,23 +195,12 @@ static bool is_probe(const struct message *m, const struct seal_header *header)
            m->node.text[0] == '@';
 }
 
-// Returns the sender's name if the message reveals it. Some message types carry the name of another
-// node instead.
-static struct name sender_of(const struct message *m, const struct seal_header *header)
-{
-    bool is_own = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
-                  m->type == MESSAGE_DRAINED || m->nonce == header->incarnation;
-    return is_own ? m->node : NAME_NONE;
-}
-
 static bool is_accepted(struct actor *actor, enum guard_verdict verdict)
 {
     // Duplicates are not counted as drops if the link has redundant transports, because each
     // transport delivers a copy (rule B1).
     if (verdict == GUARD_REPLAY && actor->link->bond == NULL) {
         driver_count_drop(actor, DROP_REPLAY, 1);
-    } else if (verdict == GUARD_OLD_PACKET || verdict == GUARD_OLD_SENDER) {
-        driver_count_drop(actor, DROP_OLD_RELEASE, 1);
     }
     return verdict == GUARD_ACCEPT;
 }
@@ -227,17 +215,10 @@ static bool is_fresh(struct actor *actor, const struct guard_time *time,
         .is_view = received->is_view,
         .is_urgent =
             m->type == MESSAGE_PING || m->type == MESSAGE_SHARDS || message_is_lease_type(m->type),
-        .sender = sender_of(m, header),
     };
     enum guard_verdict verdict = guard_receive(actor->guard, time, header, &packet);
-    if (verdict == GUARD_OLD_SENDER) {
-        link_log(
-            actor->link, ACTOR_LOG_WARNING,
-            "%s: node %.*s runs release 0.2.0 or older, which is not supported, so its packets "
-            "are dropped and two nodes may lead at once; upgrade or stop that node",
-            actor->group, (int)packet.sender.len, packet.sender.text);
-    } else if (verdict == GUARD_DEFER && m->type == MESSAGE_SHARDS && actor->shards != NULL &&
-               guard_is_verifying(actor->guard, header->incarnation)) {
+    if (verdict == GUARD_DEFER && m->type == MESSAGE_SHARDS && actor->shards != NULL &&
+        guard_is_verifying(actor->guard, header->incarnation)) {
         driver_step(actor, &(struct input){.type = INPUT_SHARDS_MISSED, .now_ns = time->now_ns});
     }
     return is_accepted(actor, verdict);

@@ -30,7 +30,6 @@ enum {
 // A process that sends to the group.
 struct sender {
     uint64_t incarnation;
-    bool is_reported;  // GUARD_OLD_SENDER has been returned for this process
     bool is_verified;  // packets with a counter of at least `floor` are accepted
     bool was_verified; // the sender has been verified at least once
     bool is_retired;   // the node has restarted, or did not answer a challenge in time
@@ -584,7 +583,7 @@ enum guard_verdict guard_receive_handshake(struct replay_guard *guard,
                                            const struct seal_header *header,
                                            const struct handshake *handshake)
 {
-    bool is_other = header->incarnation != guard->config.incarnation && !header->is_legacy;
+    bool is_other = header->incarnation != guard->config.incarnation;
     struct sender *sender = is_other ? sender_of(guard, time, header) : NULL;
     if (sender == NULL) {
         return GUARD_DEFER;
@@ -637,19 +636,6 @@ static bool is_timely(struct sender *sender, const struct guard_time *time,
     return true;
 }
 
-// Rejects a packet of release 0.2.0, which cannot answer a challenge (rule K1). The sender's entry
-// only ensures that each process is reported once, by the first packet that names it.
-static enum guard_verdict reject_old_release(struct sender *sender,
-                                             const struct guard_packet *packet)
-{
-    sender->is_retired = true;
-    if (sender->is_reported || name_is_none(packet->sender)) {
-        return GUARD_OLD_PACKET;
-    }
-    sender->is_reported = true;
-    return GUARD_OLD_SENDER;
-}
-
 enum guard_verdict guard_receive(struct replay_guard *guard, const struct guard_time *time,
                                  const struct seal_header *header,
                                  const struct guard_packet *packet)
@@ -660,10 +646,6 @@ enum guard_verdict guard_receive(struct replay_guard *guard, const struct guard_
     struct sender *sender = sender_of(guard, time, header);
     if (sender == NULL) {
         return GUARD_DEFER;
-    }
-    if (header->is_legacy) {
-        sender->heard_ns = time->now_ns;
-        return reject_old_release(sender, packet);
     }
     if (!is_unseen(sender, time, header->counter)) {
         // Just after connecting, packets sent before the connection are expected. Drop them without

@@ -33,16 +33,13 @@ struct guard_packet {
     const uint8_t *bytes;
     size_t len;
     bool is_view;
-    bool is_urgent;     // the packet concerns leadership, so its sender is challenged at once
-    struct name sender; // empty if the message does not name its sender
+    bool is_urgent; // the packet concerns leadership, so its sender is challenged at once
 };
 
 enum guard_verdict {
     GUARD_ACCEPT,
-    GUARD_DEFER,      // do not deliver now: the packet was buffered or silently dropped
-    GUARD_REPLAY,     // drop: a duplicate, or sent before this node connected
-    GUARD_OLD_PACKET, // drop: sent by release 0.2.0, which is not supported
-    GUARD_OLD_SENDER, // the same, for the first packet that names its process: log a warning
+    GUARD_DEFER,  // do not deliver now: the packet was buffered or silently dropped
+    GUARD_REPLAY, // drop: a duplicate, or sent before this node connected
 };
 
 // Describes a process that has not answered a challenge in time. Filled in by guard_expire().

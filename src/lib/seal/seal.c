@@ -24,7 +24,7 @@ _Static_assert(SEAL_OVERHEAD_BYTES == 1 + NONCE_BYTES + TAG_BYTES,
                "the overhead must equal the size of marker, nonce and tag");
 
 // A flag in the packet's incarnation field: the sender supports challenge-response handshakes.
-// A packet without it is from release 0.2.0, and is dropped (rule K1).
+// It is not read, but release 0.13.0 drops a packet without it (rule K1).
 #define HAS_HANDSHAKES (UINT64_C(1) << 63)
 
 struct seal {
@@ -79,7 +79,7 @@ size_t seal_encrypt(const struct seal *seal, const struct seal_context *context,
     uint8_t nonce[NONCE_BYTES], ciphertext[MESSAGE_MAX_BYTES];
     char aad[AAD_MAX];
     unsigned long long ciphertext_len = 0;
-    be_store(nonce, header->incarnation | (header->is_legacy ? 0 : HAS_HANDSHAKES), 8);
+    be_store(nonce, header->incarnation | HAS_HANDSHAKES, 8);
     be_store(nonce + 8, header->counter, 8);
     be_store(nonce + 16, (uint64_t)header->time_s, 4);
     be_store(nonce + 20, randombytes_random(), 4);
@@ -125,10 +125,8 @@ enum drop seal_decrypt(const struct seal *seal, const struct seal_context *conte
     if (len > MESSAGE_MAX_BYTES || !decrypt(seal, context, bytes, len, packet, packet_len)) {
         return DROP_AUTHENTICATION;
     }
-    uint64_t incarnation = be_load(bytes + 1, 8);
-    *header = (struct seal_header){.incarnation = incarnation & NONCE_MAX,
+    *header = (struct seal_header){.incarnation = be_load(bytes + 1, 8) & NONCE_MAX,
                                    .counter = be_load(bytes + 9, 8),
-                                   .time_s = (int64_t)be_load(bytes + 17, 4),
-                                   .is_legacy = (incarnation & HAS_HANDSHAKES) == 0};
+                                   .time_s = (int64_t)be_load(bytes + 17, 4)};
     return DROP_NONE;
 }

@@ -25,7 +25,6 @@ struct seal_header {
     uint64_t incarnation; // the random ID of the sending process, at most NONCE_MAX
     uint64_t counter;     // the packet's sequence number, unique for the sending process
     int64_t time_s;       // the sender's wall clock, modulo 2^32
-    bool is_legacy;       // the sender is release 0.2.0, which has no handshakes
 };
 
 // The channel name, which is authenticated with each packet so that the packet cannot be replayed
