@@ -64,11 +64,10 @@ TEST(an_authority_is_split_and_decoded)
     ck_assert_uint_eq(authority.user.len, 2);
     ck_assert_uint_eq(authority.host.len, 3);
     ck_assert_int_eq(authority.port, 80);
-    ck_assert(url_decode(part, sizeof part, authority.password, URL_STRICT));
+    ck_assert(url_decode(part, sizeof part, authority.password));
     ck_assert_str_eq(part, "p@:");
-    ck_assert(!url_decode(part, sizeof part - 1, authority.password, URL_STRICT));
-    ck_assert(!url_decode(part, sizeof part, (struct url_span){"%+9", 3}, URL_STRICT));
-    ck_assert(url_decode(part, sizeof part, (struct url_span){"%+9", 3}, URL_LENIENT));
+    ck_assert(!url_decode(part, sizeof part - 1, authority.password));
+    ck_assert(!url_decode(part, sizeof part, (struct url_span){"%+9", 3}));
     ck_assert_ptr_null(url_split_authority("[::1", 4).host.at);
     ck_assert_int_eq(url_split_authority("h:0", 3).port, -1);
 }

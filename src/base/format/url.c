@@ -55,15 +55,15 @@ const char *url_split_port(const char *text, struct url_span *host)
 }
 
 // Returns the byte that two hexadecimal digits stand for, or 0 if the digits are invalid.
-static char decode_escape(const char *text, enum url_escapes escapes)
+static char decode_escape(const char *text)
 {
     char digits[] = {text[0], text[1], '\0'}, *end;
     long value = strtol(digits, &end, 16);
-    bool is_valid = *end == '\0' && (escapes == URL_LENIENT || isxdigit((unsigned char)text[0]));
+    bool is_valid = *end == '\0' && isxdigit((unsigned char)text[0]);
     return (char)(is_valid ? value : 0);
 }
 
-bool url_decode(char *to, size_t size, struct url_span part, enum url_escapes escapes)
+bool url_decode(char *to, size_t size, struct url_span part)
 {
     size_t used = 0;
     for (size_t i = 0; i < part.len; i++) {
@@ -72,7 +72,7 @@ bool url_decode(char *to, size_t size, struct url_span part, enum url_escapes es
             if (i + 2 >= part.len) {
                 return false;
             }
-            c = decode_escape(part.at + i + 1, escapes);
+            c = decode_escape(part.at + i + 1);
             i += 2;
         }
         if (c == '\0' || used + 1 >= size) {

@@ -19,9 +19,6 @@ struct url_authority {
     int port;             // 0: none; -1: the text after the host is not ":1" to ":65535"
 };
 
-// URL_LENIENT also accepts a sign or white space as the first digit of %XX, as strtol() does.
-enum url_escapes { URL_STRICT, URL_LENIENT };
-
 // Splits the `len` bytes of "[USER[:PASSWORD]@]HOST[:PORT]". HOST may be in brackets.
 struct url_authority url_split_authority(const char *text, size_t len);
 
@@ -31,7 +28,7 @@ const char *url_split_port(const char *text, struct url_span *host);
 
 // Copies `part` as a string and decodes %XX. Returns false for a bad escape, for %00, or if the
 // result does not fit into `size` bytes (at least 1).
-bool url_decode(char *to, size_t size, struct url_span part, enum url_escapes escapes);
+bool url_decode(char *to, size_t size, struct url_span part);
 
 // Parses one to five digits as a number from 0 to 65535. Returns -1 for any other text.
 int url_parse_u16(const char *text, size_t len);

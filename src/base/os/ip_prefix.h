@@ -28,7 +28,7 @@ bool ip_prefix_has_same_address(const struct ip_prefix *a, const struct ip_prefi
 enum { IP_FLOATING_LIFETIME_MAX_S = 60 };
 
 // Returns whether an address with these remaining lifetimes is a floating one, and not the host's
-// own. actorctl adds deprecated addresses with a short lifetime. examples/vip and release 0.3.0 add
+// own. actorctl adds deprecated addresses with a short lifetime. examples/vip adds
 // addresses for one second.
 static inline bool ip_lifetimes_are_floating(uint32_t valid_s, uint32_t preferred_s)
 {

@@ -241,9 +241,6 @@ static int read_all_keys(struct reader *reader, uint8_t (*keys)[SECRET_KEY_BYTES
         if (max == 1 && rest != NULL) {
             return 1;
         }
-        if (max == 1 && (line[0] == ' ' || line[0] == '\t')) {
-            continue; // files of release 0.2.0 may have indented text before a strict key
-        }
         if (rest == NULL || !is_blank_or_comment(rest)) {
             return -1;
         }

@@ -52,9 +52,8 @@ static bool has_text(const json_t *object, const char *key, const char *wanted)
     return text != NULL && strcmp(text, wanted) == 0;
 }
 
-// Updates this process's registration with the agent from one of the agent's events. An agent of
-// release 0.2.0 does not support registration: its "state" event has no "registered" field, so
-// `group` stays empty.
+// Updates this process's registration with the agent from one of the agent's events. If the "state"
+// event has no "registered" field, `group` stays empty.
 void runner_registration_event(struct runner_registration *registration, const json_t *event)
 {
     if (has_text(event, "event", "state")) {

@@ -43,20 +43,6 @@ static struct atomic_file *files;
 
 // --- Writing -------------------------------------------------------------------------------------
 
-static bool write_all(int fd, const char *text)
-{
-    size_t left = strlen(text);
-    while (left > 0) {
-        ssize_t written = write(fd, text, left);
-        if (written < 0 && errno != EINTR) {
-            return false;
-        }
-        text += written > 0 ? written : 0;
-        left -= written > 0 ? (size_t)written : 0;
-    }
-    return true;
-}
-
 // An existing file keeps its mode and, as far as this user may set them, its owner and group.
 static bool copy_permissions(int fd, const char *path, bool must_keep_owner)
 {
@@ -102,8 +88,8 @@ static int replace(const struct atomic_file *file, const char *text, bool must_k
     if (fd < 0) {
         return errno;
     }
-    bool is_written = write_all(fd, text) && copy_permissions(fd, file->path, must_keep_owner) &&
-                      fdatasync(fd) == 0;
+    bool is_written = dprintf(fd, "%s", text) >= 0 &&
+                      copy_permissions(fd, file->path, must_keep_owner) && fdatasync(fd) == 0;
     int error = is_written ? 0 : errno;
     if (close(fd) != 0 && error == 0) {
         error = errno;
@@ -129,7 +115,7 @@ static int overwrite(const char *path, const char *text)
     }
     bool has_space = fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, len) == 0 || errno != ENOSPC;
     bool is_written =
-        has_space && write_all(fd, text) && ftruncate(fd, len) == 0 && fdatasync(fd) == 0;
+        has_space && dprintf(fd, "%s", text) >= 0 && ftruncate(fd, len) == 0 && fdatasync(fd) == 0;
     int error = is_written ? 0 : errno;
     close(fd);
     return error;

@@ -56,8 +56,7 @@ static void visit_url_files(const char *url, url_file_fn *visit, void *context)
                 continue;
             }
             const char *text = at + 1 + strlen(keys[i]);
-            if (url_decode(path, sizeof path, (struct url_span){text, strcspn(text, "&")},
-                           URL_STRICT)) {
+            if (url_decode(path, sizeof path, (struct url_span){text, strcspn(text, "&")})) {
                 visit(context, path, i == 0);
             }
         }

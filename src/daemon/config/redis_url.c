@@ -12,7 +12,7 @@ enum { PORT = 6379, UNIX_PATH_MAX = 107 };
 
 static bool decode(char *to, struct url_span part)
 {
-    return url_decode(to, REDIS_PART_MAX + 1, part, URL_LENIENT);
+    return url_decode(to, REDIS_PART_MAX + 1, part);
 }
 
 static const char *parse_tcp_url(const char *text, struct redis_url *endpoint)
@@ -24,7 +24,7 @@ static const char *parse_tcp_url(const char *text, struct redis_url *endpoint)
         return "a user needs a password: write USER:PASSWORD@";
     }
     if (!decode(endpoint->user, parts.user) ||
-        !url_decode(endpoint->password, sizeof endpoint->password, parts.password, URL_LENIENT)) {
+        !url_decode(endpoint->password, sizeof endpoint->password, parts.password)) {
         return "the user is limited to 255 bytes and the password to 8191; write special "
                "characters as %XX";
     }

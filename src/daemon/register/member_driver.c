@@ -250,7 +250,6 @@ static void describe(struct group_register *self, const char *name)
     }
     member_register_set_actord(&self->members, entry,
                                json_is_true(json_object_get(about, "agent")));
-    old_agents_check_announcement(self, name, about);
     json_decref(details);
     json_decref(about);
 }
@@ -402,7 +401,6 @@ void member_driver_event(struct group_register *self, const struct actor_event *
 void member_driver_message(struct group_register *self, const char *sender, const void *payload,
                            size_t len)
 {
-    old_agents_check_message(self, sender, payload, len);
     update_facts(self);
     step(self, (struct member_input){
                    .type = MEMBER_INPUT_TELL, .name = sender, .message = payload, .len = len});

@@ -23,20 +23,20 @@ static int fail(char *error_text, size_t error_size, const char *text, const cha
 
 static bool decode(char *to, size_t size, const char *from, size_t len)
 {
-    return url_decode(to, size, (struct url_span){from, len}, URL_STRICT);
+    return url_decode(to, size, (struct url_span){from, len});
 }
 
 // Stores the login, host and port. Returns NULL or an error message.
 static const char *store_authority(struct url *url, const struct url_authority *parts)
 {
-    if (!url_decode(url->user, sizeof url->user, parts->user, URL_STRICT) ||
-        !url_decode(url->password, sizeof url->password, parts->password, URL_STRICT)) {
+    if (!url_decode(url->user, sizeof url->user, parts->user) ||
+        !url_decode(url->password, sizeof url->password, parts->password)) {
         return "the user or password is too long or malformed";
     }
     if (parts->host.len == 0) {
         return parts->host.at == NULL ? "']' is missing" : "the host is missing";
     }
-    if (!url_decode(url->address, sizeof url->address, parts->host, URL_STRICT)) {
+    if (!url_decode(url->address, sizeof url->address, parts->host)) {
         return "the host is too long or malformed";
     }
     url->port = parts->port;

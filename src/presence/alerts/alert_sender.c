@@ -684,7 +684,7 @@ void alert_tell_encode(const struct alert_tell *tell, uint64_t receiver,
 bool alert_tell_decode(const uint8_t *bytes, size_t len, uint64_t *receiver,
                        struct alert_tell *tell)
 {
-    if (len < AT_LEAD) {
+    if (len < ALERT_TELL_BYTES) {
         return false;
     }
     tell->is_receipt = memcmp(bytes, receipt_prefix, AT_FLAGS) == 0;
@@ -699,9 +699,6 @@ bool alert_tell_decode(const uint8_t *bytes, size_t len, uint64_t *receiver,
     tell->set.hash = be_load(bytes + AT_HASH, AT_COUNT - AT_HASH);
     tell->set.count = (uint32_t)be_load(bytes + AT_COUNT, AT_AGE - AT_COUNT);
     tell->age_ns = MIN(age_ms, ALERT_AGE_MAX_NS / NS_PER_MS) * NS_PER_MS;
-    tell->lead_ns = 0; // a message of release 0.7.0 ends before this field
-    if (len >= ALERT_TELL_BYTES) {
-        tell->lead_ns = (int64_t)be_load(bytes + AT_LEAD, ALERT_TELL_BYTES - AT_LEAD) * NS_PER_MS;
-    }
+    tell->lead_ns = (int64_t)be_load(bytes + AT_LEAD, ALERT_TELL_BYTES - AT_LEAD) * NS_PER_MS;
     return true;
 }

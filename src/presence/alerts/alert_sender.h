@@ -67,8 +67,7 @@ struct alert_tell {
     bool has_sender_role; // the agent has the sender role, or is about to send
     bool has_failed;      // this is a request from an agent that could not deliver `set`
     struct alert_set set;
-    // The age of the agent's last delivery; 0 in an ordinary request of release 0.7.0.
-    int64_t age_ns;
+    int64_t age_ns;  // the age of the agent's last delivery
     int64_t lead_ns; // the time from the composition of that message to its delivery
 };
 

@@ -36,7 +36,7 @@ static bool may_take_over(const struct station_publisher *p)
 static void take_over(struct station_publisher *p)
 {
     struct name_register *names = &p->stations->names;
-    // Agents of release 0.6.0 derive the serials of new names from `first_serial`.
+    // The serials of new names follow `first_serial`, which the other agents adopt.
     if (names->first_serial == 0) {
         names->first_serial = p->stations->now.ms;
     }

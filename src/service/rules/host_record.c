@@ -88,7 +88,7 @@ static int64_t rate(const struct host_record *host, enum criterion criterion, in
         return -host->fewer_failures;
     case CRITERION_PREFER:
         return -host->prefer;
-    case CRITERION_SENIORITY: // release 0.3.0 does not say that it is a newcomer
+    case CRITERION_SENIORITY:
         return host->known_ns;
     case CRITERION_NONE:
         break;

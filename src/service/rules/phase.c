@@ -45,7 +45,7 @@ static enum phase_reason find_reason(const struct host_record *host,
     if ((host->troubles & TROUBLE_UNRESPONSIVE) != 0) {
         return SERVICE_UNRESPONSIVE;
     }
-    if (host->condition.is_starting) { // release 0.4.0 names no resource
+    if (host->condition.is_starting) {
         return SERVICE_RESOURCE_DOWN;
     }
     if (host->condition.is_failing) {

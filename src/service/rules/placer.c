@@ -289,7 +289,7 @@ static bool is_eligible(const struct group_view *group)
     return group->is_enabled && group->may_lead && group->optional_failures >= 0;
 }
 
-// A leader of release 0.4.0 moves the service to any member that responds.
+// A response offers this host as a better one, so a host with a hindrance sends none.
 static bool must_respond(const struct placer *placer, const struct group_view *group, int failures)
 {
     return is_eligible(group) && !group->is_steady && group->optional_failures < failures &&

@@ -33,7 +33,7 @@ static const char *const texts[][2] = {
     [PROGRESS_NO_SERVICE] = {"no host of the group has a service or a runner"},
     [PROGRESS_TOO_MANY] = {"over 64 hosts cannot all confirm an order; --force proceeds anyway"},
     [PROGRESS_UNKNOWN_HOST] = {"", " is unknown as a host of the service; see `actorctl members`"},
-    [PROGRESS_ABSENT] = {"", " does not respond: it is absent, or runs a release before 0.5.0"},
+    [PROGRESS_ABSENT] = {"", " does not respond"},
     [PROGRESS_NO_DISK] = {"", " cannot store the order: give its agent a writable STATE_DIRECTORY "
                               "with free space (see `journalctl -u actord` there), or use --force"},
     [PROGRESS_MODE_LOST] = {"this host could not read its stored order, and reaches no host that "

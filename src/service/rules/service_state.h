@@ -24,7 +24,7 @@ struct service_state {
     json_t *resources, *digests; // NULL: none
     int64_t expires_ns;
     int64_t generation;   // changes when `actorctl serve` restarts or reloads
-    bool can_probe;       // release 0.5.0 cannot
+    bool can_probe;       // the report has `probed`
     int64_t probed;       // as in struct probe_facts
     bool is_up;           // all resources run
     bool is_inconclusive; // those that have not stopped were never seen to run

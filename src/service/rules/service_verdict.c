@@ -170,8 +170,7 @@ static void assess_shards(const struct service_facts *service, struct causes *ca
     }
 }
 
-// A host without a watchdog is not reset, and one of release 0.4.0 does not wait for a reset
-// either.
+// A host without a watchdog is not reset.
 static void assess_watchdogs(const struct service_facts *service, struct causes *causes)
 {
     const struct host_record *with = NULL, *without = NULL;
@@ -233,8 +232,7 @@ static void assess_own_host(const struct service_facts *service, struct causes *
 
 static bool is_competing_program(const struct host_record *host)
 {
-    // An agent before 0.7.0 announces itself as a program does, but only agents have runners.
-    if (!host->candidacy.is_program || host->runners > 0) {
+    if (!host->candidacy.is_program) {
         return false;
     }
     return host->presence == HOST_PRESENT && !host->is_observer && !host->is_unready;

@@ -29,8 +29,7 @@ void voting_mistakes_find(const struct settings *settings, const struct group_se
     }
     authority += strlen("://");
     const struct url_span span = url_split_authority(authority, strcspn(authority, "/?")).host;
-    if (url_decode(host, sizeof host, span, URL_STRICT) &&
-        settings_is_floating_address(settings, host)) {
+    if (url_decode(host, sizeof host, span) && settings_is_floating_address(settings, host)) {
         diagnostics_add(warnings, where,
                         "the witness is at the floating address %s, which fails with the leader; "
                         "run the broker on a third device",

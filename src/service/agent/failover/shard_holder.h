@@ -32,7 +32,7 @@ void shard_holder_report(struct agent_group *group, const json_t *report);
 bool shard_holder_has_program(const struct agent_group *group);
 
 // If the shard's owner has lately reported that its work keeps failing, returns the name that it
-// gave, which is "" for a runner of 0.4.0. Otherwise returns NULL.
+// gave, which is "" if it gave only the number. Otherwise returns NULL.
 const char *shard_holder_failing(const struct agent_group *group, uint32_t shard, int64_t now_ns);
 
 // Returns why this host cannot run the shards of its `service`, or NULL.

@@ -61,7 +61,7 @@ const char *local_service_restart(const struct agent_group *group)
         return "no runner (actorctl serve, run, unit or vip) is connected there";
     }
     if (runners.outdated > 0) {
-        return "a runner there is of an earlier release; restart that runner instead";
+        return "a runner there takes no orders; restart that runner instead";
     }
     for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
         // The others need the address of `actorctl vip` to stop and to start.

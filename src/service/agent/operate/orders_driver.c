@@ -404,8 +404,8 @@ static void add_candidate(void *orders, const struct actor_other *other)
     }
 }
 
-// Release 0.4.0 announces runners, but neither hooks nor shards. Where the service consists of
-// those, every member must respond.
+// A member that this agent has never heard, such as a frozen one, may have hooks or shards. Where
+// the service consists of those, every member must respond.
 static void find_candidates(struct driver *driver)
 {
     struct orders *orders = &driver->orders;
@@ -499,7 +499,7 @@ static void on_message(void *self, struct agent_group *group, const char *sender
         receive(driver, sender, &message);
         return;
     }
-    // A host of release 0.4.0 is known only by the announcement of its runners.
+    // The announcement of a host's runners may arrive before any of its messages about orders.
     const struct host_record host = runners_record(group, sender);
     if (host.wants_service && host.condition.obstacle_kind != OBSTACLE_NEVER_LEADS) {
         orders_add(&driver->orders, sender, true);

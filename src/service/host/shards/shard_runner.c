@@ -334,9 +334,8 @@ static void update_condition(struct shard_runner *runner)
     runner->owes_layout |= is_unable != runner->is_unable;
     runner->is_unable = is_unable;
     runner->restarted = is_restarting ? runner->restarted : runner->restarts;
-    json_t *condition = json_pack(
-        "{s:O*, s:o, s:i, s:b}", "failing", json_array_get(json_array_get(failing, 0), 0),
-        "all_failing", failing, "restarted", runner->restarted, "lacks_program", lacks_program);
+    json_t *condition = json_pack("{s:o, s:i, s:b}", "all_failing", failing, "restarted",
+                                  runner->restarted, "lacks_program", lacks_program);
     runner->owes_report |= !json_equal(condition, runner->condition);
     json_decref(runner->condition);
     runner->condition = condition;
