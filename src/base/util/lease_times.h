@@ -9,6 +9,9 @@
 // divided by this number, so 2 %, and allows for clocks that run at different rates (rules L3, N3).
 enum { LEASE_MARGIN_DIVISOR = 50 };
 
+// The default lease of a command and of a program, where the cycle and the gap allow it.
+#define LEASE_DEFAULT_NS INT64_C(10000000000)
+
 static inline int64_t lease_less_margin_ns(int64_t lease_ns)
 {
     return lease_ns - lease_ns / LEASE_MARGIN_DIVISOR;
@@ -30,7 +33,7 @@ static inline int64_t lease_span_ns(int64_t lease_ns, int64_t keepalive_ns)
     return keepalive_ns > 0 && keepalive_ns < span_ns ? keepalive_ns : span_ns;
 }
 
-// Returns how early a command may get SIGTERM under `hold`: what is left of lease_span_ns()
+// Returns how early a command may get SIGTERM: what is left of lease_span_ns()
 // when the next heartbeat is 1.5 gap overdue. Work that begins to stop only then still outlasts the
 // stall of rule L3.
 static inline int64_t lease_notice_ns(int64_t lease_ns, int64_t keepalive_ns, int64_t heartbeat_ns,

@@ -23,6 +23,7 @@
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
 #include "deputy.h"
+#include "lease_waits.h"
 
 bool is_passive(const struct engine *e, node_id id)
 {
@@ -201,6 +202,10 @@ static bool is_program_candidate(const struct engine *e, node_id id)
 
 bool must_give_way(const struct engine *e)
 {
+    // A minimal node gets `never` back when it withdraws its request.
+    if (e->config.preference.never) {
+        return true;
+    }
     return is_passive(e, SELF) && best_member(e, is_working_candidate) != NODE_ABSENT;
 }
 
@@ -256,6 +261,49 @@ void candidates_review_idleness(struct engine *e)
     }
 }
 
+// Whether the node has asked for the role, and has sent nothing although the last lease has ended.
+// A living candidate would have claimed the role, from a gap before that end.
+static bool is_silent_requester(const struct engine *e, node_id id)
+{
+    if (id == SELF || !is_program_candidate(e, id)) {
+        return false;
+    }
+    int64_t claims_from_ns = lease_waits_last_end_ns(e) - e->params.gap_ns;
+    return nodes_get(&e->nodes, id)->last_message_ns < claims_from_ns;
+}
+
+int64_t candidates_due_ns(const struct engine *e)
+{
+    if (!e->idleness.is_idle || !is_passive(e, SELF)) {
+        return NEVER;
+    }
+    // Silence shows nothing if this node was not connected all that time.
+    int64_t end_ns = lease_waits_last_end_ns(e);
+    if (end_ns - e->params.gap_ns < e->lease_waits.resumed_ns) {
+        return NEVER;
+    }
+
+    int64_t due_ns = later(end_ns + e->params.gap_ns, e->suspend.quiet_until_ns);
+    if (e->now_ns >= due_ns && best_member(e, is_silent_requester) == NODE_ABSENT) {
+        return NEVER;
+    }
+    return due_ns;
+}
+
+// A candidate that is alive after all repeats its request when it reads this node's heartbeat.
+void candidates_dismiss_silent(struct engine *e)
+{
+    if (e->now_ns < candidates_due_ns(e)) {
+        return;
+    }
+    node_id id = NODE_ABSENT;
+    for (uint32_t at = 0; next_node(e, &at, &id);) {
+        if (is_silent_requester(e, id)) {
+            nodes_get(&e->nodes, id)->work = WORK_UNKNOWN;
+        }
+    }
+}
+
 void candidates_announce_request(struct engine *e)
 {
     if (is_program_candidate(e, SELF) && is_linked(e)) {
@@ -291,6 +339,39 @@ void candidates_note_work(struct engine *e, node_id id, const struct message *m)
     if (m->type == MESSAGE_BEAT && m->lease.passive) {
         vers_introduce_again(e);
     }
+}
+
+// --- Members that may not wait for a lease (rule L6) ---------------------------------------------
+
+// Whether the node may take the role before this node's lease has ended, because it believes a
+// report that this node is gone. It need not be ready now, since that can change in an outage.
+static bool is_impatient_rival(const struct engine *e, node_id id)
+{
+    const struct node *node = nodes_get(&e->nodes, id);
+    if (id == SELF || node->rules >= RULES_PATIENT) {
+        return false;
+    }
+    // A broker that shuts down may report a member as gone just before it closes this connection.
+    bool has_just_gone = node->gone && e->now_ns - node->gone_ns < e->params.gap_ns;
+    if (node->has_left || (!node->member && !has_just_gone)) {
+        return false;
+    }
+    // Firmware and Python nodes have neither a presence record nor a lease.
+    if (!node->knows_leases) {
+        return false;
+    }
+    return !node->preference.never && !is_passive(e, id);
+}
+
+bool knows_impatient_rival(const struct engine *e)
+{
+    // The member list omits a node that has only just joined or gone.
+    for (uint32_t i = 0; i < e->nodes.count; i++) {
+        if (is_impatient_rival(e, e->nodes.order[i])) {
+            return true;
+        }
+    }
+    return false;
 }
 
 // --- Members with other voters (rule U1) ---------------------------------------------------------

@@ -4,9 +4,9 @@
 // The application says what use it has for the role, and the node announces its `work`:
 //
 //   use         example                              own `work`
-//   REQUESTED   a program that has asked for it      REQUESTED
-//   ORDINARY    an agent with a service              UNKNOWN, which is not announced
-//   IDLE        an agent without anything to run     NONE beside a REQUESTED, otherwise UNKNOWN
+//   REQUESTED   a node with a job, which asks for it REQUESTED
+//   ORDINARY    a node with `prefer`, but no job     UNKNOWN, which is not announced
+//   IDLE        any other agent or program           NONE beside a REQUESTED, otherwise UNKNOWN
 //   NONE        a program that has no use for it     NONE
 //
 // A node with NONE is "passive", and leads only if it knows no candidate that has work. It records
@@ -48,7 +48,7 @@ bool is_passive(const struct engine *e, node_id id);
 // Whether the node is known to be a program that has asked for the steady role.
 bool has_requested_role(const struct engine *e, node_id id);
 
-// Whether this node is passive, and knows a candidate that has work. It then must not lead.
+// Whether this node must not lead: it has `never`, or is passive and knows a candidate with work.
 bool must_give_way(const struct engine *e);
 
 // Handles INPUT_WORK.
@@ -57,12 +57,20 @@ void candidates_set_use(struct engine *e, enum role_use use, struct effects *fx)
 // Makes an idle node passive while it knows a candidate that has asked for the role, and only then.
 void candidates_review_idleness(struct engine *e);
 
+// Makes an idle node forget the requests of candidates that have not claimed the vacant role, and
+// so are probably dead. Call from a timer. The second function returns when that is due, or NEVER.
+void candidates_dismiss_silent(struct engine *e);
+int64_t candidates_due_ns(const struct engine *e);
+
 // Schedules a `vers` if this node has asked for the role, because member lists do not show that.
 void candidates_announce_request(struct engine *e);
 
 // Records from its `vers` or heartbeat whether another member is passive, or has asked for the
 // role.
 void candidates_note_work(struct engine *e, node_id id, const struct message *m);
+
+// Whether a member could lead whose `rules` are below RULES_PATIENT, or not known (rule L9).
+bool knows_impatient_rival(const struct engine *e);
 
 // Returns a candidate that does not use this node's voters (rule U1), or NODE_ABSENT.
 node_id candidate_with_other_voters(const struct engine *e);

@@ -22,7 +22,7 @@ bool deputy_check_is_due(const struct engine *e, node_id id)
     if (!e->lease.retains || id == NODE_ABSENT) {
         return false;
     }
-    // The longest lease, which is a program's default and saves traffic, gets no checks.
+    // The longest lease, which is chosen to save traffic, gets no checks.
     int64_t length_ns = lease_length_ns(e);
     if (length_ns >= params_lease_ns(&e->params, 0)) {
         return false;

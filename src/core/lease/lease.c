@@ -15,7 +15,8 @@
 //
 //    0.0 s   b reads the last heartbeat of a, which names b as deputy. So b waits until 10 s.
 //    8.5 s   b claims the role. Every node that reads the claim now waits for b too.
-//   10.0 s   The claim is a gap old, so b would have read any earlier one of a rival. b leads.
+//   10.0 s   The claim is a gap old, so b would have read any earlier one of a rival. b leads; on a
+//            broker, it first sends one more claim, and waits for that to come back.
 //
 // A hand-over from a to b, on request, where a retains the lease:
 //
@@ -49,7 +50,7 @@ static void reset(struct engine *e)
 
     lease->state = LEASE_IDLE;
     lease->successor = NODE_ABSENT;
-    lease->confirm_by_ns = lease->release_ns = lease->overtake_ns = NEVER;
+    lease->confirm_by_ns = lease->allowed_ns = lease->release_ns = lease->overtake_ns = NEVER;
     lease->reported_ns = 0;
 }
 
@@ -67,7 +68,7 @@ void lease_init(struct engine *e)
 static void report(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
-    int64_t until_ns = lease_until_ns(e);
+    int64_t until_ns = earlier(lease_until_ns(e), lease->allowed_ns);
     if (until_ns == lease->reported_ns && lease->counted.epoch == lease->reported_epoch) {
         return;
     }
@@ -76,8 +77,8 @@ static void report(struct engine *e, struct effects *fx)
         emit_event(fx, lease->state == LEASE_LEADING ? EVENT_STEADY : EVENT_STOPPING);
     event->until_ns = lease->reported_ns = until_ns;
     event->epoch = lease->reported_epoch = lease->counted.epoch;
-    // With the setting `hold`, the event also says how early the work may be asked to stop (L9).
-    if (trusts_only_lease(e)) {
+    // The event also says how early the work may be asked to stop (rule L9).
+    if (!is_voting(e)) {
         int64_t length_ns = lease_length_ns(e);
         event->notice_ns =
             lease_notice_ns(length_ns, e->config.keepalive_ns,
@@ -115,14 +116,6 @@ static void report_delayed_release(struct engine *e, struct effects *fx)
 
 // --- Becoming the leader (rule L2) ---------------------------------------------------------------
 
-// Whether a claim that is made now skips more than a gap of waiting for a process that is reported
-// as gone. It is then "forced": that process must step down if it is alive after all (rule L6).
-static bool skips_a_wait(const struct engine *e)
-{
-    int64_t full_wait_ns = lease_waits_end_ns(e, false);
-    return full_wait_ns > later(lease_waits_end_ns(e, true), e->now_ns + e->params.gap_ns);
-}
-
 void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
 {
     struct lease *lease = &e->lease;
@@ -131,7 +124,6 @@ void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
 
     lease->state = LEASE_CLAIMING;
     lease->epoch = lease->first_epoch = epoch_next(e);
-    lease->is_forced = skips_a_wait(e);
     lease->is_successor = is_successor;
     lease->claimed_ns = e->now_ns;
     emit_note(fx, is_successor ? NOTE_INHERIT : NOTE_CLAIM, NAME_NONE);
@@ -159,13 +151,17 @@ static int64_t begin_ns(const struct engine *e)
         return later(lease->counted.sent_ns, pause_end_ns);
     }
 
+    if (renewal_needs_final_claim(e, lease->counted.sent_ns)) {
+        return NEVER;
+    }
+
     // A rival's earlier claim arrives within a gap. A successor has no rivals, because all other
     // nodes wait for it (rule L5).
     int64_t aged_ns = lease->claimed_ns;
     if (!lease->is_successor) {
         aged_ns += e->params.gap_ns;
     }
-    return later(later(aged_ns, pause_end_ns), lease_waits_end_ns(e, lease->is_forced));
+    return later(later(aged_ns, pause_end_ns), lease_waits_end_ns(e));
 }
 
 static void begin(struct engine *e)
@@ -225,6 +221,7 @@ static void await_work(struct engine *e, enum lease_state next, enum untag_reaso
         e->lease.reported_ns = 0;
     }
     e->lease.state = next;
+    e->lease.allowed_ns = NEVER;
     report(e, fx);
 }
 
@@ -324,17 +321,16 @@ static void release_if_due(struct engine *e, struct effects *fx)
 //
 // How long the role lasts after a disconnection:
 //
-//   broker, with `hold`                              until `until`
-//   broker or Serf, and `takeover` is not `at-once`  until `until`, but at most for two gaps
-//   otherwise, and always on UDP (`reports_sends`)   not at all
+//   on a broker                                      until `until`
+//   on UDP (`reports_sends`)                         not at all
+//   on Serf, or beside a member that may not wait    with `takeover` = `at-once`, not at all;
+//                                                    otherwise at most for two gaps
 
 // Whether the role may go on until `until`, because a disconnection is no worse than a silent cut.
-// That needs the setting `hold`, and acknowledgements from a server that all members share. A Serf
-// agent (`misses_crashes`) is no such server: after its restart, it acknowledges heartbeats that
-// reach no member.
 static bool outlasts_outage(const struct engine *e)
 {
-    return trusts_only_lease(e) && !e->config.reports_sends && !e->config.misses_crashes;
+    // A Serf agent that has restarted acknowledges heartbeats that reach no member.
+    return leases_through_broker(e) && !knows_impatient_rival(e);
 }
 
 // Whether the role may go on for any time at all.
@@ -347,7 +343,8 @@ static bool survives_disconnection(const struct engine *e)
     if (outlasts_outage(e)) {
         return true;
     }
-    // The transport may report this node as gone, and a successor then starts early (rule L6).
+    // The transport may report this node as gone, and a member with `rules` 4 then starts early
+    // (rule L6).
     if (e->config.takeover == TAKEOVER_AT_ONCE) {
         return false;
     }
@@ -366,11 +363,11 @@ void lease_link_down(struct engine *e, enum untag_reason reason, struct effects 
         return;
     }
 
-    // A node without `hold` that starts now waits only as for a lease of two gaps (rule L1).
+    // A node with `rules` 4 that starts now waits only as for a lease of two gaps.
     renewal_cut_lease(e, outlasts_outage(e) ? NEVER : e->now_ns + 2 * e->params.gap_ns);
     renewal_link_down(e);
     e->lease.successor = NODE_ABSENT;
-    e->lease.confirm_by_ns = NEVER;
+    e->lease.confirm_by_ns = e->lease.allowed_ns = NEVER;
     deputy_reset(e);
     report(e, fx);
 }
@@ -386,6 +383,7 @@ void lease_hand_over(struct engine *e, node_id successor)
     if (holds_lease(e) && may_succeed(e, successor)) {
         lease->successor = successor;
         lease->confirm_by_ns = e->now_ns + deputy_timeout_ns(e);
+        lease->allowed_ns = NEVER;
         lease->is_extended = false;
         renewal_send_now(e);
     }
@@ -393,9 +391,42 @@ void lease_hand_over(struct engine *e, node_id successor)
 
 void lease_cancel_hand_over(struct engine *e)
 {
-    if (e->lease.confirm_by_ns != NEVER) {
+    if (e->lease.confirm_by_ns != NEVER || e->lease.allowed_ns != NEVER) {
         e->lease.successor = NODE_ABSENT;
-        e->lease.confirm_by_ns = NEVER;
+        e->lease.confirm_by_ns = e->lease.allowed_ns = NEVER;
+    }
+}
+
+// Handles the request of a candidate that has the setting `preempt`.
+static void handle_offer(struct engine *e, node_id candidate)
+{
+    struct lease *lease = &e->lease;
+    if (lease->successor != NODE_ABSENT) {
+        return;
+    }
+    lease_hand_over(e, candidate);
+
+    // A program may have begun a step that lasts to its `until`. One that retains the lease reports
+    // the end of its work instead (rule L7).
+    bool relies_on_until = has_requested_role(e, SELF) && !lease->retains;
+    if (relies_on_until && lease->state == LEASE_LEADING && lease->successor == candidate) {
+        lease->allowed_ns = lease_until_ns(e);
+    }
+}
+
+// Passes the role on when the program's `until` has ended, or lets the program go on if the
+// successor has not confirmed or has failed.
+static void preempt_if_due(struct engine *e, struct effects *fx)
+{
+    const struct lease *lease = &e->lease;
+    if (lease->allowed_ns == NEVER) {
+        return;
+    }
+    bool is_due = e->now_ns >= lease->allowed_ns;
+    if (!may_succeed(e, lease->successor) || (is_due && lease->confirm_by_ns != NEVER)) {
+        lease_cancel_hand_over(e);
+    } else if (is_due) {
+        lease_step_down(e, UNTAG_HANDOVER, fx);
     }
 }
 
@@ -406,7 +437,9 @@ static void successor_confirmed(struct engine *e, const struct message *m, struc
     struct lease *lease = &e->lease;
     if (m->lease.for_ms == 0) {
         lease->confirm_by_ns = NEVER;
-        lease_step_down(e, UNTAG_HANDOVER, fx);
+        if (lease->allowed_ns == NEVER) {
+            lease_step_down(e, UNTAG_HANDOVER, fx);
+        }
         return;
     }
 
@@ -426,11 +459,8 @@ static void handle_response(struct engine *e, node_id sender, const struct messa
     if (m->epoch != lease->epoch || m->lease.heard == 0) {
         return;
     }
-    // With `offer`, a candidate that has the setting `preempt` requests a hand-over.
     if (m->lease.offer) {
-        if (lease->successor == NODE_ABSENT) {
-            lease_hand_over(e, sender);
-        }
+        handle_offer(e, sender);
         return;
     }
 
@@ -465,7 +495,8 @@ static void handle_claim(struct engine *e, const struct message *claim, struct e
         return;
     }
 
-    // The claimant was notified that this node is gone, and will not wait for `until` (rule L6).
+    // The claimant has `rules` 4, and was notified that this node is gone. It will not wait for
+    // `until` (rule L6).
     if (e->lease.state == LEASE_LEADING) {
         emit_note(fx, NOTE_FORCED_OUT, claim->node);
     }
@@ -620,6 +651,7 @@ void lease_expire(struct engine *e, struct effects *fx)
         }
         lease_cancel_hand_over(e);
     }
+    preempt_if_due(e, fx);
     deputy_expire(e, fx);
 }
 
@@ -717,6 +749,6 @@ int64_t lease_due_ns(const struct engine *e)
         return earlier(at_ns, lease->counted.end_ns);
     }
     at_ns = earlier(at_ns, lease->overtake_ns);
-    at_ns = earlier(at_ns, lease->release_ns);
+    at_ns = earlier(at_ns, earlier(lease->allowed_ns, lease->release_ns));
     return earlier(at_ns, lease_until_ns(e));
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Decides how long this node must wait for the leases of other processes before it may lead (rules
-// L1, L5, L6). Each claim or heartbeat starts or extends a "wait" for its sender, and that sender's
+// L1, L5). Each claim or heartbeat starts or extends a "wait" for its sender, and that sender's
 // `release` ends it. These waits are what keeps two nodes from leading at once.
 //
 // The gap is 1.5 s and the lease 10 s. The leader a names b as its deputy, the first to take over:
@@ -26,7 +26,7 @@ enum { SUCCESSOR_NONCE = 0 };
 
 static struct lease_wait no_wait(node_id who, uint64_t nonce)
 {
-    return (struct lease_wait){.who = who, .nonce = nonce, .end_ns = LONG_AGO_NS, .gone_ns = NEVER};
+    return (struct lease_wait){.who = who, .nonce = nonce, .end_ns = LONG_AGO_NS};
 }
 
 void lease_waits_init(struct engine *e)
@@ -116,14 +116,6 @@ static void lengthen(struct engine *e, struct lease_wait *wait, const struct mes
     wait->is_leader = m->type == MESSAGE_BEAT;
     node->has_rejoined = false;
     e->lease_waits.length_ns = length_ns;
-
-    // A report that the sender is gone was wrong if this message was sent after it (rule L6). If
-    // this node was stalled, it reads both within one gap, and only the sender's new `init` between
-    // them shows that: the failure detector has then cleared `gone` (rule H1).
-    bool was_sent_after_report = e->now_ns - e->params.gap_ns > wait->gone_ns;
-    if (was_sent_after_report || !node->gone) {
-        wait->gone_ns = NEVER;
-    }
 }
 
 bool lease_waits_received(struct engine *e, node_id sender, const struct message *m)
@@ -162,9 +154,14 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
     waits->leader_nonce = heartbeat->nonce;
     waits->leader_epoch = heartbeat->epoch;
     waits->deputy = deputy != NODE_UNKNOWN ? deputy : NODE_ABSENT;
-    // The leader is known now, so the wait after a connection shrinks to its minimum (rule L1).
     waits->resumer = NODE_ABSENT;
-    waits->missed_length_ns = 0;
+
+    // This leader has outwaited any silent one whose lease is no longer than its own, so the wait
+    // after a connection shrinks to its minimum. A leader with a shorter lease, such as an idle
+    // agent that has just started, may not have (rule L1).
+    if (span_ns(e, heartbeat, NS_PER_MS) >= lease_length_ns(e)) {
+        waits->missed_length_ns = 0;
+    }
     return is_new;
 }
 
@@ -193,7 +190,6 @@ void lease_waits_for_successor(struct engine *e, node_id successor, const struct
     if (wait->seq != release->lease.seq || wait->epoch != release->epoch) {
         wait->seq = release->lease.seq;
         wait->epoch = release->epoch;
-        wait->gone_ns = NEVER;
         wait->end_ns = e->now_ns + span_ns(e, release, NS_PER_MS) + e->params.gap_ns;
     }
 }
@@ -210,30 +206,10 @@ void lease_waits_lapse(struct engine *e)
     e->lease_waits.resumer = SELF;
 }
 
-// Whether a report about the process `incarnation` of the wait's node concerns this wait.
-static bool is_about(const struct lease_wait *wait, uint64_t incarnation)
-{
-    // The report names no process, or the wait does not.
-    if (incarnation == 0 || wait->nonce == SUCCESSOR_NONCE) {
-        return true;
-    }
-    return wait->nonce == incarnation;
-}
-
-void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
-{
-    for (int i = 0; i < LEASE_WAITS_MAX; i++) {
-        struct lease_wait *wait = &e->lease_waits.items[i];
-        if (wait->who == id && is_about(wait, incarnation) && wait->end_ns > e->now_ns) {
-            wait->gone_ns = e->now_ns;
-        }
-    }
-}
-
 // --- Disconnects and reconnects ------------------------------------------------------------------
 
 // Another node may have obtained a lease while messages were being lost, so this node assumes a
-// length for that lease (rule L1). `length_ns` is that of the last lease that it has seen, or 0.
+// length for that lease: that of its own, or of the last one that it has seen (rule L1).
 void lease_waits_resume(struct engine *e)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -244,16 +220,17 @@ void lease_waits_resume(struct engine *e)
     }
 
     waits->resumed_ns = e->now_ns;
-    if (trusts_only_lease(e)) {
-        // With the setting `hold`, it assumes at least its own lease, and does not rely on the
-        // other node's keepalive.
+    if (!is_voting(e)) {
         waits->missed_length_ns = later(waits->length_ns, lease_length_ns(e));
-    } else if (e->config.keepalive_ns > 0) {
-        // A leader that this node does not hear is cut off from the server. It gets no
-        // acknowledgements, and so stops after a keepalive, however long its lease is (rule J3).
-        waits->missed_length_ns = earlier(waits->length_ns, e->config.keepalive_ns);
-    } else {
-        waits->missed_length_ns = waits->length_ns;
+    }
+}
+
+void lease_waits_stated(struct engine *e, int64_t length_ns)
+{
+    struct lease_waits *waits = &e->lease_waits;
+    if (!is_voting(e)) {
+        length_ns = earlier(length_ns, params_lease_ns(&e->params, 0));
+        waits->missed_length_ns = later(waits->missed_length_ns, length_ns);
     }
 }
 
@@ -293,9 +270,8 @@ void lease_waits_link_down(struct engine *e, bool was_leader)
 // --- Queries -----------------------------------------------------------------------------------
 
 // Returns when the wait after the last connection ends. It lasts for the assumed lease, but at
-// least for the shortest one of two gaps, and for the usual extra gap. With a gap of 1.5 s, a
-// keepalive of 5 s and a lease of 10 s, that is 4.5 s after a start and 6.5 s after a reconnection,
-// or 11.5 s with the setting `hold`.
+// least for the shortest one of two gaps, and for the usual extra gap. With a gap of 1.5 s and a
+// lease of 10 s, that is 11.5 s, or 4.5 s once the leader has responded.
 int64_t connection_wait_end_ns(const struct engine *e)
 {
     const struct lease_waits *waits = &e->lease_waits;
@@ -303,20 +279,14 @@ int64_t connection_wait_end_ns(const struct engine *e)
     return waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + gap_ns;
 }
 
-// Whether a claimant may ignore this wait.
-static bool may_skip(const struct engine *e, const struct lease_wait *wait, bool is_forced)
+// Nobody waits for a named successor that has left the group (rule L5).
+static bool may_skip(const struct engine *e, const struct lease_wait *wait)
 {
-    // A forced claim does not wait for a process that is reported as gone (rule L6).
-    if (is_forced && wait->gone_ns != NEVER) {
-        return true;
-    }
-    // Nobody waits for a named successor that has left the group (rule L5).
     return wait->nonce == SUCCESSOR_NONCE && nodes_get(&e->nodes, wait->who)->has_left;
 }
 
 // Returns when all waits but `except`, which may be NULL, will have ended.
-static int64_t end_without_ns(const struct engine *e, bool is_forced,
-                              const struct lease_wait *except)
+static int64_t end_without_ns(const struct engine *e, const struct lease_wait *except)
 {
     const struct lease_waits *waits = &e->lease_waits;
     int64_t end_ns = connection_wait_end_ns(e);
@@ -330,21 +300,30 @@ static int64_t end_without_ns(const struct engine *e, bool is_forced,
         if (wait == except || wait->end_ns <= end_ns) {
             continue;
         }
-        if (!may_skip(e, wait, is_forced)) {
+        if (!may_skip(e, wait)) {
             end_ns = wait->end_ns;
         }
     }
     return later(end_ns, waits->overflow_ns);
 }
 
-int64_t lease_waits_end_ns(const struct engine *e, bool is_forced)
+int64_t lease_waits_end_ns(const struct engine *e)
 {
-    return end_without_ns(e, is_forced, NULL);
+    return end_without_ns(e, NULL);
 }
 
-int64_t lease_waits_others_end_ns(const struct engine *e, bool is_forced)
+int64_t lease_waits_others_end_ns(const struct engine *e)
 {
-    return end_without_ns(e, is_forced, lease_waits_leader(e));
+    return end_without_ns(e, lease_waits_leader(e));
+}
+
+int64_t lease_waits_last_end_ns(const struct engine *e)
+{
+    int64_t end_ns = e->lease_waits.overflow_ns;
+    for (int i = 0; i < LEASE_WAITS_MAX; i++) {
+        end_ns = later(end_ns, e->lease_waits.items[i].end_ns);
+    }
+    return end_ns;
 }
 
 const struct lease_wait *lease_waits_leader(const struct engine *e)
@@ -355,7 +334,7 @@ const struct lease_wait *lease_waits_leader(const struct engine *e)
         if (wait->who != waits->leader || wait->nonce != waits->leader_nonce) {
             continue;
         }
-        if (wait->is_leader && wait->end_ns > e->now_ns && wait->gone_ns == NEVER) {
+        if (wait->is_leader && wait->end_ns > e->now_ns) {
             return wait;
         }
     }

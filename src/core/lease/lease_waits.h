@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Tracks other processes' leases. This node must not lead while any of them is running (rules L1,
-// L5, L6).
+// L5).
 #ifndef CORE_LEASE_LEASE_WAITS_H
 #define CORE_LEASE_LEASE_WAITS_H
 
@@ -32,25 +32,26 @@ void lease_waits_lead(struct engine *e);
 // disconnect is reported.
 void lease_waits_lapse(struct engine *e);
 
-// Records that the transport has reported a process as gone (rule L6). An `incarnation` of 0
-// matches any process of that node.
-void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation);
-
 void lease_waits_link_down(struct engine *e, bool was_leader);
 
 // Starts a precautionary wait after a reconnect or a receive queue overflow, because another node
 // may have taken the lease unnoticed.
 void lease_waits_resume(struct engine *e);
 
+// Lengthens that wait to a lease that another node's presence record states.
+void lease_waits_stated(struct engine *e, int64_t length_ns);
+
 // Returns when that precautionary wait ends.
 int64_t connection_wait_end_ns(const struct engine *e);
 
-// When all leases of other processes will have expired. If `is_forced` is set, processes that are
-// reported as gone are ignored.
-int64_t lease_waits_end_ns(const struct engine *e, bool is_forced);
+// When all leases of other processes will have expired.
+int64_t lease_waits_end_ns(const struct engine *e);
 
 // When the last lease of another process expires, not counting the current leader's.
-int64_t lease_waits_others_end_ns(const struct engine *e, bool is_forced);
+int64_t lease_waits_others_end_ns(const struct engine *e);
+
+// Returns when the wait for the last lease that this node has heard of ends, or LONG_AGO_NS.
+int64_t lease_waits_last_end_ns(const struct engine *e);
 
 // The entry for the current leader's unexpired lease, or NULL.
 const struct lease_wait *lease_waits_leader(const struct engine *e);

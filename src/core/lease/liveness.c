@@ -234,8 +234,7 @@ int64_t liveness_send_ns(const struct engine *e)
     if (e->lease.state == LEASE_IDLE && (makes_promises(e) || liveness->promised_ms > 0)) {
         at_ns = earlier(at_ns, liveness->sent_ns + liveness->promised_ms * NS_PER_MS);
     }
-    // The first promise may have overtaken this node's `vers`, or its `init`, at which releases up
-    // to 0.7.0 withdraw it.
+    // The first promise may have overtaken this node's `vers` or its `init`, so it is repeated.
     int64_t repeat_ns = e->join.listen_start_ns + e->params.gap_ns / 2;
     if (e->config.misses_crashes && liveness->promised_ms > 0 && liveness->sent_ns < repeat_ns) {
         at_ns = earlier(at_ns, repeat_ns);

@@ -56,7 +56,6 @@ void proof_vote_received(struct engine *e, const struct message *vote, int64_t s
     }
     proof->nonce = vote->nonce;
     proof->sent_ns = sent_ns;
-    proof->is_waived = (vote->lease.proof & PROOF_SUPPORTED) == 0;
     if (vote->lease.connection != proof->connection) {
         proof->connection = vote->lease.connection;
         handle_changed_connection(e);
@@ -69,11 +68,10 @@ void proof_heartbeat_received(struct engine *e, const struct message *heartbeat)
         return; // the heartbeat is stale (rule U1)
     }
     proof_reset(e);
-    e->proof.is_waived = (heartbeat->lease.proof & PROOF_SUPPORTED) == 0;
     e->proof.has_passed = (heartbeat->lease.proof & PROOF_PASSED) != 0;
     if ((heartbeat->lease.unsafe & UNSAFE_WITNESS) != 0) {
         witness_set_shared(e, true);
-    } else if (e->proof.has_passed || e->proof.is_waived) {
+    } else if (e->proof.has_passed) {
         witness_set_shared(e, false);
     }
 }

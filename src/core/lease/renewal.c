@@ -25,6 +25,7 @@
 #include "core/base/predicates.h"
 #include "deputy.h"
 #include "epoch.h"
+#include "lease_waits.h"
 #include "liveness.h"
 #include "promise.h"
 #include "silence.h"
@@ -38,12 +39,13 @@ void renewal_reset(struct engine *e)
     lease->counted = lease->oldest = lease->newest = no_renewal;
     lease->send_ns = NEVER;
     lease->confirmed_by = NODE_ABSENT;
+    lease->confirmed_seq = 0;
     lease->confirmed_ns = LONG_AGO_NS;
 }
 
 void renewal_init(struct engine *e)
 {
-    e->lease.sent_ns = LONG_AGO_NS;
+    e->lease.sent_ns = e->lease.lost_ns = LONG_AGO_NS;
 }
 
 // --- Times ---------------------------------------------------------------------------------------
@@ -147,7 +149,6 @@ static void send_claim(struct engine *e, struct effects *fx)
 {
     struct message *m = send_message(e, MESSAGE_CLAIM, fx);
     m->lease.for_ms = renewal_length_ms(e);
-    m->lease.forced = e->lease.is_forced;
     note_renewal(e, NODE_ABSENT, false);
     e->lease.send_ns = e->now_ns + repeat_ns(e);
 
@@ -202,6 +203,20 @@ static bool is_late(const struct engine *e)
     return e->now_ns > counted->end_ns - gap_ns;
 }
 
+static bool is_lost(const struct engine *e, const struct renewal *renewal)
+{
+    return renewal->sent_ns <= e->lease.lost_ns;
+}
+
+// Returns when a renewal that the broker has not sent back is repeated, or NEVER if it has counted.
+static int64_t repeat_due_ns(const struct engine *e, const struct renewal *renewal)
+{
+    if (!leases_through_broker(e) || e->lease.oldest.sent_ns == NEVER) {
+        return NEVER;
+    }
+    return renewal->sent_ns + (is_lost(e, renewal) ? repeat_ns(e) : e->params.gap_ns);
+}
+
 // Whether a heartbeat that is not urgent asks `deputy` for a confirmation.
 static bool asks_deputy(const struct engine *e, node_id deputy)
 {
@@ -228,12 +243,15 @@ static void send_heartbeat(struct engine *e, struct effects *fx)
     bool is_urgent = late || is_handing_over(e);
     // A late heartbeat needs the confirmation of the node whose wait is about to end.
     node_id deputy = late ? lease->counted.deputy : node_to_name(e);
+    bool checks_deputy = asks_deputy(e, deputy);
+    // The deputy's confirmation can replace an echo that is lost again.
+    bool is_repeat = e->now_ns >= repeat_due_ns(e, &lease->oldest);
 
     struct message *m = send_message(e, MESSAGE_BEAT, fx);
     m->lease.for_ms = renewal_length_ms(e);
     m->lease.deputy = deputy != NODE_ABSENT ? nodes_name(&e->nodes, deputy) : NAME_NONE;
     // The protocol calls this field `late`, whatever the reason for the confirmation is.
-    m->lease.confirm = is_urgent || asks_deputy(e, deputy);
+    m->lease.confirm = is_urgent || checks_deputy || (is_repeat && deputy != NODE_ABSENT);
     m->lease.passive = is_passive(e, SELF);
     m->lease.work = has_requested_role(e, SELF);
     support_describe(e, m);
@@ -241,12 +259,14 @@ static void send_heartbeat(struct engine *e, struct effects *fx)
     if (is_voting(e)) {
         add_voting_fields(e, m);
     }
-    deputy_named(e, deputy, m->lease.confirm);
+    // After a missing echo, this node's own connection is the likelier cause of the deputy's
+    // silence.
+    deputy_named(e, deputy, is_urgent || checks_deputy);
 
     int64_t wait_ns = renewal_interval_ns(e);
     if (is_urgent) {
         wait_ns = earlier(wait_ns, repeat_ns(e));
-    } else if (m->lease.confirm) {
+    } else if (checks_deputy) {
         wait_ns = earlier(wait_ns, ask_again_ns(e));
     }
     lease->send_ns = e->now_ns + wait_ns;
@@ -271,13 +291,20 @@ static bool has_left_host(const struct engine *e, const struct renewal *renewal)
 
 static bool counts(const struct engine *e, const struct renewal *renewal)
 {
-    if (renewal->sent_ns == NEVER || !has_left_host(e, renewal)) {
+    if (renewal->sent_ns == NEVER) {
         return false;
     }
-    if (renewal->is_late) {
-        return e->lease.confirmed_by == renewal->deputy && e->lease.confirmed_seq >= renewal->seq;
+    bool is_confirmed =
+        e->lease.confirmed_by == renewal->deputy && e->lease.confirmed_seq >= renewal->seq;
+    if (renewal->is_late && !is_confirmed) {
+        return false;
     }
-    return true;
+    if (!leases_through_broker(e)) {
+        return has_left_host(e, renewal);
+    }
+    // The broker has delivered it if the deputy or this node has received it. The echo of a later
+    // packet does not show that.
+    return is_confirmed || (has_left_host(e, renewal) && !is_lost(e, renewal));
 }
 
 // Extends the lease by a renewal that counts. The deputy that it names must from now on confirm any
@@ -336,6 +363,11 @@ void renewal_count(struct engine *e)
     } else if (counts(e, &lease->oldest)) {
         apply_renewal(e, lease->oldest);
     }
+}
+
+void renewal_lost(struct engine *e, int64_t sent_ns)
+{
+    e->lease.lost_ns = later(e->lease.lost_ns, sent_ns);
 }
 
 // --- Confirmations -------------------------------------------------------------------------------
@@ -455,7 +487,7 @@ static int64_t heartbeat_due_ns(const struct engine *e)
         return earlier(lease->send_ns, later(regular_ns, lease->newest.sent_ns + repeat_ns(e)));
     }
 
-    int64_t due_ns = paced_ns(e, lease->send_ns);
+    int64_t due_ns = paced_ns(e, earlier(lease->send_ns, repeat_due_ns(e, &lease->newest)));
     // A refused heartbeat has cost no traffic, so it is soon tried again.
     if (was_refused(e)) {
         return earlier(due_ns, lease->sent_ns + e->params.gap_ns / 32);
@@ -463,9 +495,25 @@ static int64_t heartbeat_due_ns(const struct engine *e)
     return due_ns;
 }
 
+// A broker delivers in one order to all. A claim that it sends back therefore follows every
+// heartbeat that has extended a lease before that claim was sent, however slow the connections are.
+bool renewal_needs_final_claim(const struct engine *e, int64_t sent_ns)
+{
+    return leases_through_broker(e) && sent_ns < lease_waits_end_ns(e);
+}
+
+static int64_t claim_due_ns(const struct engine *e)
+{
+    int64_t due_ns = e->lease.send_ns;
+    if (renewal_needs_final_claim(e, e->lease.newest.sent_ns)) {
+        due_ns = earlier(due_ns, lease_waits_end_ns(e));
+    }
+    return paced_ns(e, due_ns);
+}
+
 int64_t renewal_due_ns(const struct engine *e)
 {
-    return holds_lease(e) ? heartbeat_due_ns(e) : paced_ns(e, e->lease.send_ns);
+    return holds_lease(e) ? heartbeat_due_ns(e) : claim_due_ns(e);
 }
 
 void renewal_send_now(struct engine *e)
@@ -485,22 +533,6 @@ int64_t lease_next_heartbeat_ns(const struct engine *e)
     return paced_ns(e, e->lease.sent_ns + repeat_ns(e));
 }
 
-void renewal_init_received(struct engine *e)
-{
-    lease_schedule_heartbeat(e);
-
-    // A claimant repeats its claim at once, ahead of its agent's greeting (`tell`). A starting
-    // `actord -- COMMAND` that received only the greeting would not wait for this node's lease
-    // (rules L1, L2). Voting does not need this.
-    if (e->lease.state != LEASE_CLAIMING || is_voting(e)) {
-        return;
-    }
-    // Only acknowledgements limit the rate of such claims (rule J6).
-    if (e->config.keepalive_ns > 0) {
-        e->lease.send_ns = earlier(e->lease.send_ns, e->now_ns);
-    }
-}
-
 void renewal_interval_changed(struct engine *e)
 {
     e->lease.send_ns = earlier(e->lease.send_ns, e->lease.sent_ns + renewal_interval_ns(e));
@@ -513,7 +545,7 @@ bool renewal_claim_is_overdue(const struct engine *e)
 
 void renewal_claim_due(struct engine *e, struct effects *fx)
 {
-    if (e->now_ns >= paced_ns(e, e->lease.send_ns)) {
+    if (e->now_ns >= claim_due_ns(e)) {
         send_claim(e, fx);
         renewal_count(e); // it counts at once if the transport neither acknowledges nor reports it
     }

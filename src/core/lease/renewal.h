@@ -36,14 +36,15 @@ void lease_schedule_heartbeat(struct engine *e);
 // Returns when a heartbeat that is scheduled now will be sent, at the latest.
 int64_t lease_next_heartbeat_ns(const struct engine *e);
 
-// Responds to a newcomer's `init` with a heartbeat or a claim (rules L1, L2).
-void renewal_init_received(struct engine *e);
-
 // Brings the next heartbeat forward if the interval has become shorter.
 void renewal_interval_changed(struct engine *e);
 
 // Whether this claimant has missed a repeat of its claim, as a suspended process does (rule L2).
 bool renewal_claim_is_overdue(const struct engine *e);
+
+// Whether a claim that was sent at `sent_ns` is too early to begin the role, because on a broker
+// that takes one that was sent after this node's waits (rule L2).
+bool renewal_needs_final_claim(const struct engine *e, int64_t sent_ns);
 
 // Handles a member's confirmation of one of this leader's heartbeats.
 void renewal_confirmed(struct engine *e, node_id sender, const struct message *confirmation);
@@ -60,6 +61,10 @@ void renewal_link_down(struct engine *e);
 
 // Call when the group's parameters have changed (rule V1).
 void lease_params_changed(struct engine *e);
+
+// Records that the broker has not sent a packet back. A renewal up to that one then counts only by
+// the deputy's confirmation.
+void renewal_lost(struct engine *e, int64_t sent_ns);
 
 // Extends the lease by the newest renewal that counts.
 void renewal_count(struct engine *e);

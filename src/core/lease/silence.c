@@ -241,8 +241,8 @@ void silence_schedule_response(struct engine *e)
     }
 }
 
-// Whether this node asks each member that has not responded to a roll call. Release 0.7.0 knows no
-// roll call, and a response may be lost.
+// Whether this node asks each member that has not responded to a roll call. The roll call or
+// the response may have been lost.
 static bool completes_roll_calls(const struct engine *e)
 {
     if (!e->config.asking.has_roll_call) {
@@ -382,8 +382,8 @@ static bool is_exempt(const struct node *node)
     if (node->inquiry.count >= TRIAL_QUESTIONS) {
         return true;
     }
-    // A node of release 0.7.0 that is not ready would respond without a `vers`. Nodes of that
-    // release would then wait for its turn, miss their own, and be dropped for that.
+    // If the response of a node that is not ready arrived without its `vers`, the others could take
+    // it for ready, and wait for its turn.
     if (node->ready == READY_NO) {
         return true;
     }

@@ -59,20 +59,22 @@ static bool is_eligible(const struct engine *e)
     return !partition_is_likely(e) && !lease_awaits_input(e);
 }
 
-// Returns when every candidate with a higher `prefer` may claim, which is two gaps after its
-// `init`. In a group that has had no leader yet, the preferred node thereby leads although it
-// started a little later.
+// Returns when every candidate with a higher `prefer` may claim, if it waits as long after its
+// `init` as this node does after its connection. In a group that has had no leader yet, the
+// preferred node thereby leads although it started a little later.
 static int64_t preferred_ready_ns(const struct engine *e)
 {
     int64_t gap_ns = e->params.gap_ns;
+    int64_t own_end_ns = connection_wait_end_ns(e);
     // This limit keeps a node that restarts again and again from blocking the others.
-    int64_t limit_ns = e->lease_waits.resumed_ns + 5 * gap_ns;
+    int64_t limit_ns = own_end_ns + 2 * gap_ns;
 
     bool is_starting = e->epoch.of_heartbeats == 0 && e->now_ns <= limit_ns;
     if (!is_starting) {
         return LONG_AGO_NS;
     }
-    return earlier(preferred_joined_ns(e) + 2 * gap_ns, limit_ns);
+    int64_t wait_ns = own_end_ns - e->lease_waits.resumed_ns;
+    return earlier(preferred_joined_ns(e) + wait_ns - gap_ns, limit_ns);
 }
 
 // Returns the earliest time at which this node could claim the role if it had rank 0.
@@ -80,7 +82,7 @@ static int64_t earliest_claim_ns(const struct engine *e)
 {
     const struct lease_waits *waits = &e->lease_waits;
     int64_t gap_ns = e->params.gap_ns;
-    int64_t at_ns = later(lease_waits_end_ns(e, true) - gap_ns, preferred_ready_ns(e));
+    int64_t at_ns = later(lease_waits_end_ns(e) - gap_ns, preferred_ready_ns(e));
 
     // After an outage, the previous leader gets two gaps to reconnect and claim first (rule L9).
     if (waits->resumer != NODE_ABSENT && waits->resumer != SELF) {
@@ -108,7 +110,7 @@ static bool may_inherit(const struct engine *e)
     if (e->now_ns > by_ns) {
         return false;
     }
-    return lease_waits_end_ns(e, false) <= earlier(by_ns, e->now_ns + e->params.gap_ns);
+    return lease_waits_end_ns(e) <= earlier(by_ns, e->now_ns + e->params.gap_ns);
 }
 
 // Returns how long a candidate leaves those that rank before it to claim first.
@@ -182,7 +184,7 @@ static int64_t succession_delay_ns(const struct engine *e)
     if (!is_eligible(e)) {
         return e->params.gap_ns;
     }
-    int64_t at_ns = lease_waits_others_end_ns(e, true);
+    int64_t at_ns = lease_waits_others_end_ns(e);
     return later(later(at_ns, e->suspend.quiet_until_ns), e->now_ns) - e->now_ns;
 }
 
@@ -319,7 +321,7 @@ static bool may_offer(const struct engine *e)
     if (lease_waits_leader(e) == NULL || !is_eligible(e)) {
         return false;
     }
-    return lease_waits_others_end_ns(e, false) <= e->now_ns;
+    return lease_waits_others_end_ns(e) <= e->now_ns;
 }
 
 void standby_due(struct engine *e, struct effects *fx)
@@ -355,7 +357,11 @@ void standby_due(struct engine *e, struct effects *fx)
 int64_t standby_unanswered_ns(const struct engine *e)
 {
     const struct lease_waits *waits = &e->lease_waits;
-    if (!trusts_only_lease(e) || e->now_ns >= waits->resumed_ns + waits->missed_length_ns) {
+    // A node without work keeps nobody waiting, and neither does the shortest lease.
+    if (!has_requested_role(e, SELF) || waits->missed_length_ns <= 2 * e->params.gap_ns) {
+        return NEVER;
+    }
+    if (e->now_ns >= waits->resumed_ns + waits->missed_length_ns) {
         return NEVER;
     }
     if (e->lease.state != LEASE_IDLE || !is_eligible(e)) {

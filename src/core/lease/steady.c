@@ -214,7 +214,7 @@ static void handle_init(struct engine *e, const struct message *m)
 {
     node_id sender = node_cache_intern(e, m->node);
     // The newcomer must learn of a running lease, and of a program that wants the role.
-    renewal_init_received(e);
+    lease_schedule_heartbeat(e);
     standby_init_received(e);
     candidates_announce_request(e);
 
@@ -255,41 +255,12 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
     if (m->type == MESSAGE_VERS) {
         handle_vers(e, m, fx);
     } else if (m->type == MESSAGE_VIEW) {
-        failure_detector_view_received(e, m, fx);
+        failure_detector_view_received(e, m);
     }
     silence_received(e, m);
 }
 
 // --- Other inputs ------------------------------------------------------------------------------
-
-// Handles a transport's report that a process is gone. This node may then skip the wait for that
-// process's lease (rule L6).
-static void note_gone(struct engine *e, const struct peer *peer, struct effects *fx)
-{
-    node_id id = nodes_find(&e->nodes, peer->name);
-    if (id == NODE_UNKNOWN || id == SELF) {
-        return;
-    }
-    // The setting `takeover` can rule that out, and under voting only the votes count.
-    if (e->config.takeover != TAKEOVER_AT_ONCE || is_voting(e)) {
-        return;
-    }
-    // So does the setting `hold`, since a leader may not know that its connection has ended.
-    if (trusts_only_lease(e)) {
-        return;
-    }
-    lease_waits_gone(e, id, peer->incarnation);
-
-    // A claim that is in progress starts again if skipping that wait lets it lead sooner.
-    // lease_claim() then marks it as "forced".
-    if (e->lease.state != LEASE_CLAIMING || e->lease.is_forced) {
-        return;
-    }
-    int64_t forced_ns = later(lease_waits_end_ns(e, true), e->now_ns + e->params.gap_ns);
-    if (lease_waits_end_ns(e, false) > forced_ns) {
-        lease_claim(e, false, fx);
-    }
-}
 
 // Records an epoch that future epochs must exceed (rule L8).
 static void raise_epoch(struct engine *e, int64_t epoch, struct effects *fx)
@@ -331,10 +302,12 @@ static void request_hand_over(struct engine *e, struct name successor)
 
 void steady_input(struct engine *e, const struct input *input, struct effects *fx)
 {
-    if (input->type == INPUT_PEER_GONE) {
-        note_gone(e, &input->peer, fx);
-    } else if (input->type == INPUT_OVERRUN) {
+    if (input->type == INPUT_OVERRUN) {
         lease_waits_resume(e);
+    } else if (input->type == INPUT_LOST) {
+        renewal_lost(e, input->sent_ns);
+    } else if (input->type == INPUT_STATED_LEASE) {
+        lease_waits_stated(e, input->span_ns);
     } else if (input->type == INPUT_CLOCK) {
         epoch_set_clock(e, input->number);
     } else if (input->type == INPUT_EPOCH) {
@@ -442,6 +415,7 @@ void steady_due(struct engine *e, bool is_timer, struct effects *fx)
     // These conclude something from silence, so all queued messages must have been read (rule J4).
     if (is_timer) {
         time_out_leader(e, fx);
+        candidates_dismiss_silent(e);
         standby_due(e, fx);
         liveness_check(e, fx);
         silence_check(e, fx);
@@ -460,5 +434,6 @@ int64_t steady_due_ns(const struct engine *e)
     int64_t at_ns = earlier(lease_due_ns(e), standby_due_ns(e));
     at_ns = earlier(at_ns, earlier(liveness_due_ns(e), member_heartbeat_ns(e)));
     at_ns = earlier(at_ns, earlier(silence_due_ns(e), voter_due_ns(e)));
+    at_ns = earlier(at_ns, candidates_due_ns(e));
     return later(earlier(at_ns, timeout_ns(e)), e->now_ns);
 }

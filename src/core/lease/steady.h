@@ -46,7 +46,7 @@ void steady_before_vers(struct engine *e, const struct message *vers);
 // Passes a received message to the election of the steady leader. Call after all other handlers.
 void steady_received(struct engine *e, const struct message *m, struct effects *fx);
 
-// Handles INPUT_PEER_GONE and the inputs that concern only the steady leader.
+// Handles the inputs that concern only the steady leader.
 void steady_input(struct engine *e, const struct input *input, struct effects *fx);
 
 // Call when the group's parameters have changed (rule V1).

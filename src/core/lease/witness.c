@@ -37,7 +37,7 @@ static int64_t competes_ns(const struct engine *e)
         return e->lease.claimed_ns;
     }
     bool is_waiting = e->lease.state == LEASE_IDLE && is_lease_candidate(e, SELF);
-    return is_waiting ? lease_waits_end_ns(e, false) - e->params.gap_ns : NEVER;
+    return is_waiting ? lease_waits_end_ns(e) - e->params.gap_ns : NEVER;
 }
 
 // Only the leader is in a hurry. An evicted competitor, or leader that cannot serve, stays away
@@ -125,7 +125,6 @@ void witness_input(struct engine *e, const struct input *input, struct effects *
         handle_answer(e, earlier(input->sent_ns, e->now_ns), fx);
     } else if (input->type == INPUT_WITNESS_PROBE) {
         witness->is_unreachable = input->number == WITNESS_UNREACHABLE;
-        witness->has_moved |= input->number == WITNESS_MOVED;
         witness->attempts += input->number == WITNESS_MOVED; // spoils a test in progress
         if (input->number == WITNESS_MOVED && is_open) {
             disconnect(e, fx);
