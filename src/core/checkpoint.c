@@ -33,7 +33,7 @@
         NODE(path.deputy), FLAG(path.is_late)
 #define WAIT(path)                                                                   \
     NODE(path.who), NUMBER(path.nonce, NONCE_MAX), TIME(path.seq), TIME(path.epoch), \
-        TIME(path.end_ns), DUE(path.gone_ns), FLAG(path.is_leader)
+        TIME(path.end_ns), FLAG(path.is_leader)
 #define PER_VOTER(path, encoding) \
     NUMBER(config.voter_count, VOTERS_MAX), MANY(struct engine, path, encoding)
 #define PER_BALLOT(path, encoding) \
@@ -185,7 +185,6 @@ static const struct field engine_fields[] = {
     TIME(lease.epoch),
     TIME(lease.first_epoch),
     TIME(lease.claimed_ns),
-    FLAG(lease.is_forced),
     FLAG(lease.is_successor),
     TIME(lease.sent_ns),
     DUE(lease.send_ns),
@@ -195,6 +194,7 @@ static const struct field engine_fields[] = {
     NODE(lease.confirmed_by),
     TIME(lease.confirmed_seq),
     TIME(lease.confirmed_ns),
+    TIME(lease.lost_ns),
     TIME(lease.reported_ns),
     TIME(lease.reported_epoch),
     NODE(lease.successor),
@@ -202,6 +202,7 @@ static const struct field engine_fields[] = {
     FLAG(lease.is_extended),
     DUE(lease.release_ns),
     DUE(lease.overtake_ns),
+    DUE(lease.allowed_ns),
     FLAG(lease.has_met),
     TIME(lease.alone_ns),
     FLAG(lease.retains),
@@ -256,7 +257,6 @@ static const struct field engine_fields[] = {
     TIME(epoch.of_heartbeats),
     TIME(epoch.claimed),
     TIME(epoch.clock_offset_us),
-    RETIRED(has_met_older),
 
     TIME(lease.unheard_ns),
     DUE(lease.linger_ns),
@@ -299,14 +299,12 @@ static const struct field proof_fields[] = {
     FLAG(witness.has_failed),
     FLAG(witness.gives_way),
     TIME(witness.failed_ns),
-    FLAG(witness.has_moved),
     NUMBER(witness.attempts, 0),
     NUMBER(proof.phase, PROOF_RETURNING),
     TIME(proof.phase_ns),
     TIME(proof.retry_ns),
     NUMBER(proof.doublings, PROOF_DOUBLINGS_MAX),
     FLAG(proof.has_passed),
-    FLAG(proof.is_waived),
     NUMBER(proof.nonce, NONCE_MAX),
     NUMBER(proof.connection, 0),
     NUMBER(proof.taken, 0),
@@ -354,7 +352,8 @@ static const struct field node_fields[] = {
     TIME(last_message_ns),
     FLAG(is_actord),
     FLAG(heard),
-    FLAG(is_legacy),
+    FLAG(knows_leases),
+    NUMBER(rules, RULES_MAX),
     FLAG(gone),
     FLAG(stays_in_rotation),
     FLAG(has_left),
@@ -394,7 +393,6 @@ static const struct field node_fields[] = {
     TIME(unconfirmed_ns),
     NUMBER(promised_ms, LEASE_MAX_MS),
     NUMBER(silent_rounds, 0),
-    RETIRED(lacks_lease),
     FLAG(has_rejoined),
     FLAG(has_other_voters),
     TIME(drained_view),
@@ -470,15 +468,9 @@ static uint64_t hash_names(uint64_t hash, const struct field *fields, size_t cou
     return hash;
 }
 
-// This constant is XORed into the format hash to cancel the effect of renamed fields, so that
-// existing recordings stay readable. After a pure rename, adjust it to keep the hash unchanged. Do
-// not touch it when fields are added, removed or reordered.
-#define RENAME_CORRECTION UINT64_C(0xa674727625078a9e)
-
 uint64_t checkpoint_format_hash(void)
 {
-    return hash_names(hash_names(0, engine_fields, ENGINE_FIELDS), node_fields, NODE_FIELDS) ^
-           RENAME_CORRECTION;
+    return hash_names(hash_names(0, engine_fields, ENGINE_FIELDS), node_fields, NODE_FIELDS);
 }
 
 // --- Fields --------------------------------------------------------------------------------------
@@ -543,10 +535,6 @@ static void put_fields(struct out *out, const void *from, const struct field *fi
 {
     uint64_t before = 0;
     for (const struct field *m = fields; m < fields + count && !out->is_full; m++) {
-        if (m->encoding == AS_RETIRED) {
-            put_number(out, 0);
-            continue;
-        }
         const char *at = (const char *)from + m->offset;
         uint64_t length = m->capacity > 1 ? before : 1;
         if (m->encoding == AS_TEXT) {
@@ -582,10 +570,6 @@ static void get_fields(struct in *in, void *to, const struct field *fields, size
 {
     uint64_t before = 0;
     for (const struct field *m = fields; m < fields + count && !in->is_bad; m++) {
-        if (m->encoding == AS_RETIRED) {
-            get_number(in);
-            continue;
-        }
         char *at = (char *)to + m->offset;
         uint64_t length = m->capacity > 1 ? before : 1;
         const char *text = m->encoding == AS_TEXT ? get_text(in, (size_t)length) : NULL;
@@ -716,15 +700,7 @@ static uint64_t shards_format_hash(void)
 
 // A mark and a field of each node follow the member list only if that field is in use, so that
 // other checkpoints keep their format. The hash that begins the shards has a longer encoding.
-enum {
-    MINIMAL_MARK = 1,
-    WORK_MARK,
-    SILENCE_MARK,
-    KEEPALIVE_MARK,
-    IDLE_MARK,
-    GREETING_MARK,
-    HOLD_MARK
-};
+enum { MINIMAL_MARK = 1, WORK_MARK, SILENCE_MARK, KEEPALIVE_MARK, IDLE_MARK, GREETING_MARK };
 
 static const struct field idle_fields[] = {
     ONE(struct engine, idleness.is_idle, AS_FLAG, 1, 0),
@@ -793,9 +769,6 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
         put_number(&out, GREETING_MARK);
         put_fields(&out, e, TABLE(greeting_fields));
     }
-    if (e->config.holds) {
-        put_number(&out, HOLD_MARK);
-    }
     put_silence(&out, e);
     for (uint32_t i = 0; i < e->nodes.count; i++) {
         if (nodes_get(&e->nodes, e->nodes.order[i])->keepalive_s != 0) {
@@ -854,9 +827,6 @@ struct engine *checkpoint_read(void *memory, void *shards, const uint8_t *bytes,
     if (in.at != in.end && *in.at == GREETING_MARK) {
         get_number(&in);
         get_fields(&in, e, TABLE(greeting_fields), 0);
-    }
-    if (in.at != in.end && *in.at == HOLD_MARK) {
-        e->config.holds = get_number(&in) == HOLD_MARK;
     }
     get_silence(&in, e);
     if (in.at != in.end && *in.at == KEEPALIVE_MARK) {

@@ -15,9 +15,6 @@ enum encoding {
     AS_FLAG,
     AS_NODE, // an id in the node table, NODE_ABSENT or NODE_UNKNOWN
     AS_TEXT, // raw bytes
-    // A number that the state no longer has. It is written as 0 and skipped on reading, so that the
-    // format stays the same and earlier checkpoints still load.
-    AS_RETIRED,
 };
 
 struct field {
@@ -43,10 +40,6 @@ struct field {
     FIELD(type, path, encoding, SIZE(type, path), 1, most, other)
 #define MANY(type, path, encoding) \
     FIELD(type, path, encoding, SIZE(type, path[0]), SIZE(type, path) / SIZE(type, path[0]), 0, 0)
-#define RETIRED(path)                                        \
-    {                                                        \
-        .name = #path, .encoding = AS_RETIRED, .capacity = 1 \
-    }
 // NOLINTEND(bugprone-macro-parentheses)
 
 #endif

@@ -134,9 +134,6 @@ static const char *const note_texts[] = {
     [NOTE_PARAMS_LOCKED] =
         ("V1: the group uses other parameters, but the local ones are locked, so two nodes may "
          "lead at once; configure the same parameters on all nodes"),
-    [NOTE_OLD_RELEASE] =
-        ("O1: a member runs release 0.2.0 or older, which is not supported, so two "
-         "nodes may lead at once; upgrade or stop that member"),
     [NOTE_NO_ACK] = "J3: no acknowledgement from the link; skipping this turn",
     [NOTE_VIEW_NEW] = "S1: received a new member list; adopting it",
     [NOTE_VIEW_SEND_ONLY] = "F6: ignoring a member list from a send-only peer",

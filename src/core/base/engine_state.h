@@ -323,14 +323,14 @@ struct lease {
         enum lease_state state;
         int64_t epoch, first_epoch; // the current fencing token, and that of the term's first claim
         int64_t claimed_ns;         // when this node sent its first claim
-        // This node claims the role without waiting for the old leader's lease, because that leader
-        // is reported as gone (rule L6).
-        bool is_forced;
-        bool is_successor;                   // the old leader has handed over to this node (L5)
+        bool is_successor;          // the old leader has handed over to this node (L5)
         int64_t reported_ns, reported_epoch; // `until` and the epoch of the last event
         // The node to which this leader is handing over its role, or NODE_ABSENT (rule L5).
         node_id successor;
         int64_t confirm_by_ns; // deadline for the successor's confirmation, or NEVER
+        // A node has asked to preempt this one. The application's `until` stays at this time, and
+        // the role passes then; otherwise NEVER (rule L5).
+        int64_t allowed_ns;
         // The work has stopped, and the release waits until this time for the deputy to confirm
         // that it can take over; otherwise NEVER (rule L11).
         int64_t release_ns;
@@ -354,6 +354,7 @@ struct lease {
         // The oldest and the newest renewal that do not count yet. `newest` is not cleared when it
         // counts.
         struct renewal oldest, newest;
+        int64_t lost_ns;       // send time of the last packet that the broker has not sent back
         node_id confirmed_by;  // the deputy that last confirmed a heartbeat
         int64_t confirmed_seq; // sequence number of the newest confirmed heartbeat
         int64_t confirmed_ns;  // when the last confirmation arrived; LONG_AGO_NS: no backing (L4)
@@ -383,8 +384,7 @@ struct lease_wait {
     uint64_t nonce;
     int64_t seq, epoch; // sequence number and epoch of the last message about this lease
     int64_t end_ns;
-    int64_t gone_ns; // when the process was reported as gone, or NEVER (rule L6)
-    bool is_leader;  // the process is a leader, and is to be marked as failed at `end_ns`
+    bool is_leader; // the process is a leader, and is to be marked as failed at `end_ns`
 };
 
 // How many leases of other processes are tracked: enough for one leader and many nodes that claim
@@ -491,7 +491,6 @@ struct witness {
     bool is_shared;        // the witness has served two connections at once (rule U7)
     bool is_unreachable;   // the last probe has failed
     bool has_failed;       // the last attempt has failed, or its connection got no response
-    bool has_moved;        // this node has followed the name to another address
     bool gives_way;        // this node cannot serve (rule U5)
     uint32_t attempts;     // so far, which numbers the connections
 };
@@ -513,7 +512,6 @@ struct proof {
     uint32_t taken;     // the connection that the deputy had when the test began
     uint32_t doublings; // of the time between tests that do not pass
     bool has_passed;    // on a follower: according to the leader
-    bool is_waived;     // the other side runs release 0.4.0
     // The deputy's newest vote: its process, its connection, and the send time of its heartbeat.
     uint64_t nonce;
     uint32_t connection;

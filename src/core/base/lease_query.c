@@ -47,7 +47,7 @@ int64_t lease_until_ns(const struct engine *e)
 
 int64_t steady_until_ns(const struct engine *e)
 {
-    return e->lease.state == LEASE_LEADING ? lease_until_ns(e) : 0;
+    return e->lease.state == LEASE_LEADING ? earlier(lease_until_ns(e), e->lease.allowed_ns) : 0;
 }
 
 int64_t lease_length_ns(const struct engine *e)
@@ -56,9 +56,9 @@ int64_t lease_length_ns(const struct engine *e)
     return is_voting(e) ? earlier(length_ns, VOTING_HOLD_NS) : length_ns;
 }
 
-bool trusts_only_lease(const struct engine *e)
+bool leases_through_broker(const struct engine *e)
 {
-    return e->config.holds && !is_voting(e);
+    return e->config.keepalive_ns > 0 && !e->config.misses_crashes && !is_voting(e);
 }
 
 // --- Voting --------------------------------------------------------------------------------------
@@ -97,10 +97,9 @@ uint32_t unsafe_flags(const struct engine *e)
     return (e->ballots.is_solo ? UNSAFE_SOLO : 0U) | (e->witness.is_shared ? UNSAFE_WITNESS : 0U);
 }
 
-// Release 0.4.0 cannot be tested, and stays at an address that works.
 bool is_witness_proved(const struct engine *e)
 {
-    return e->proof.has_passed || (e->proof.is_waived && !e->witness.has_moved);
+    return e->proof.has_passed;
 }
 
 uint32_t proof_flags(const struct engine *e)

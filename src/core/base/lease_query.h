@@ -26,14 +26,16 @@ bool lease_refers_to(const struct engine *e, node_id id);
 // times out first (rule J3).
 int64_t lease_until_ns(const struct engine *e);
 
-// Returns when this node's lease as steady leader ends, or 0 if this node is not that leader.
+// Returns until when the application may act as the steady leader, or 0 if this node is not that
+// leader.
 int64_t steady_until_ns(const struct engine *e);
 
 // The length of this node's lease under the parameters in force.
 int64_t lease_length_ns(const struct engine *e);
 
-// Whether the rules of the setting `hold` apply (rules L1, L6, L9). Voting has its own.
-bool trusts_only_lease(const struct engine *e);
+// Whether the lease rests on a server that all members share, and that delivers in one order to
+// all. A Serf agent is no such server, and voting has its own rules.
+bool leases_through_broker(const struct engine *e);
 
 // Whether the steady leader needs a majority of votes (rule U1).
 bool is_voting(const struct engine *e);

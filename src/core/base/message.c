@@ -4,7 +4,7 @@
 void message_clear(struct message *m)
 {
     m->nonce = 0;
-    m->unready = m->asks = m->left = m->resigns = m->minimal = m->shared = false;
+    m->unready = m->asks = m->left = m->minimal = m->shared = false;
     m->turn = 0;
 #if CORE_HAS_LEASE
     m->epoch = 0;
@@ -51,8 +51,6 @@ static const char *const drop_texts[DROP_COUNT] = {
     [DROP_UNENCRYPTED] = "not sealed, and this group has a key",
     [DROP_AUTHENTICATION] = "sealed with another key, or changed on its way",
     [DROP_REPLAY] = "sealed, and said again",
-    [DROP_TIMESTAMP] = "sealed over 300 s ago, or in the future, by this host's clock",
-    [DROP_OLD_RELEASE] = "encrypted by release 0.2.0 or older, which is not supported",
 };
 
 const char *drop_text(enum drop reason)

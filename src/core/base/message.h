@@ -65,8 +65,8 @@ struct lease_fields {
     // Lease duration. A `release` has it if it names a successor, or if it is the response of a
     // node that cannot lead at once (rule L5).
     uint32_t for_ms;
-    // In a claim: the sender does not wait for the old leader's lease to expire, because that
-    // leader is reported as gone (rule L6).
+    // In a claim of a node with `rules` 4: the sender does not wait for the old leader's lease to
+    // expire, because that leader is reported as gone (rule L6).
     bool forced;
     bool confirm; // in a heartbeat: the deputy must confirm it
     bool offer;   // in a `release` message: the sender asks the leader to hand over to it (rule L5)
@@ -91,7 +91,7 @@ struct lease_fields {
 };
 
 enum {
-    PROOF_SUPPORTED = 1,   // the sender takes part in take-over tests, unlike release 0.4.0
+    PROOF_SUPPORTED = 1,   // always set: without it, release 0.13.0 waives the take-over test
     PROOF_PASSED = 2,      // no test is outstanding
     PROOF_UNREACHABLE = 4, // the sender cannot use the witness
 };
@@ -142,11 +142,12 @@ struct members {
 
 enum { AWAY_MAX_S = 604800 }; // longest absence that a node may announce: a week
 
-// Protocol versions. Release 0.2.0 sends 3, and earlier ones less or none (rule O1).
-enum { RULES_SUPPORTED_MIN = 4, RULES_CURRENT = 4, RULES_MAX = 1000000 };
+// Protocol versions (rule O1). From RULES_PATIENT on, no report that a leader is gone shortens the
+// wait for its lease (rule L6).
+enum { RULES_PATIENT = 5, RULES_CURRENT = 5, RULES_MAX = 1000000 };
 
-// How many nodes use a parameter set (rule V1). Older releases do not send this information, and
-// count as USE_GROUP.
+// How many nodes use a parameter set (rule V1). A `vers` without this information counts as
+// USE_GROUP.
 enum params_usage {
     USE_GROUP, // several nodes
     USE_LONE,  // only the sender
@@ -178,7 +179,6 @@ struct message {
     bool asks;
     bool left;    // the sender leaves the group
     bool minimal; // the sender needs member lists only after a change (rule S9)
-    bool resigns; // sent by older releases, and only shown in traces
     // The sender's chosen successor, if any: for the turn in a `vers` (rule H2), or for the steady
     // role in a `release` (rule L5).
     struct name successor;
@@ -255,8 +255,6 @@ enum drop {
     DROP_UNENCRYPTED,    // the packet is not encrypted, but this node requires encryption
     DROP_AUTHENTICATION, // authentication failed: wrong key or modified packet
     DROP_REPLAY,         // replay of an encrypted packet
-    DROP_TIMESTAMP,      // never occurs; kept because the reasons' numbers and texts are public
-    DROP_OLD_RELEASE,    // encrypted by release 0.2.0, which cannot answer a challenge
     DROP_COUNT
 };
 

@@ -59,13 +59,13 @@ struct node {
     };
     PART(failure_detector) struct {
         enum readiness ready;
+        uint32_t rules;       // the node's protocol version, or 0 if unknown (rule O1)
         uint64_t incarnation; // id of the node's current process, or 0 if unknown (rule H1)
         int64_t gone_ns;
         int64_t last_message_ns; // time of the node's last own message
         bool is_actord;          // known to be an actord node, not a Python node
         bool heard;              // the node's current process has sent a message
         bool needs_lists;        // has sent a `vers` without `minimal` (rule S9)
-        bool is_legacy;          // has been logged as running release 0.2.0 or older (rule O1)
         bool gone; // has left or was reported as gone, and has been silent since (rule H1)
         bool
             // The node is gone only because its lease or the questions to it timed out, so it keeps
@@ -82,6 +82,7 @@ struct node {
         bool timed_out;
         // The node's current process has sent a lease message, and so responds to `ask` (rule H6).
         bool can_respond;
+        bool knows_leases;       // a presence record or lease message of the node has arrived
         bool is_suspect;         // the member would have expired if it could not respond
         bool is_leave_tentative; // its last event is a leave that the questions have yet to confirm
     };

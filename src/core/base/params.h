@@ -66,8 +66,8 @@ int64_t failover_bound_turn_ns(const struct params *params, int64_t latency_ns);
 int64_t failover_bound_notified_turn_ns(const struct params *params);
 
 // These functions return the longest failover time of the steady leader (invariant I19).
-// failover_bound_killed_ns() applies if the leader steps down or its death is reported at once,
-// failover_bound_silent_ns() if the leader only stops sending.
+// failover_bound_killed_ns() applies if the leader steps down, and failover_bound_silent_ns() if it
+// fails.
 int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns);
 int64_t failover_bound_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns);
 

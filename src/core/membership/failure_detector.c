@@ -236,24 +236,12 @@ void failure_detector_present(struct engine *e, const struct peer *peer, struct 
         node->heard = false;
         note_start(e, id, fx);
     }
-    node->present = true;
+    node->present = node->knows_leases = true;
     node->incarnation = peer->incarnation;
     mark_alive(e, id, fx);
 }
 
 // --- What a message shows about its sender -------------------------------------------------------
-
-// Logs a warning the first time a node is seen to run an unsupported release, and again if it is
-// upgraded and later downgraded (rule O1).
-static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effects *fx)
-{
-    struct node *node = nodes_get(&e->nodes, id);
-    bool is_legacy = rules < RULES_SUPPORTED_MIN;
-    if (is_legacy && !node->is_legacy) {
-        emit_note(fx, NOTE_OLD_RELEASE, nodes_name(&e->nodes, id));
-    }
-    node->is_legacy = is_legacy;
-}
 
 // Returns whether a message shows the return of a process that has only just gone (rule H1).
 static bool note_return(const struct engine *e, struct node *node, const struct message *m)
@@ -274,8 +262,8 @@ static bool note_return(const struct engine *e, struct node *node, const struct 
 }
 
 // Whether the message only shows that its sender is alive, as a response to a question does. Such a
-// message does not set `heard`, which would make the schedule expect turns from the sender. A node
-// that runs actord 0.7.0 responds like that without announcing that it is not ready (rule H6).
+// message does not set `heard`, which would make the schedule expect turns from the sender. The
+// sender may not be ready, and the `vers` that announces this may have been lost (rule H6).
 static bool is_bare_response(const struct message *m)
 {
 #if CORE_HAS_LEASE
@@ -306,18 +294,18 @@ static bool was_in_flight(const struct engine *e, struct node *node, const struc
 }
 
 // Records what kind of node the sender is. Even a delayed message shows that.
-static void note_kind(struct engine *e, node_id id, const struct message *m, struct effects *fx)
+static void note_kind(struct engine *e, node_id id, const struct message *m)
 {
     struct node *node = nodes_get(&e->nodes, id);
     if (!is_bare_response(m)) {
         node->heard = true;
     }
     if (message_is_lease_type(m->type)) {
-        node->is_actord = true;
+        node->is_actord = node->knows_leases = true;
         node->timed_out = false;
     } else if (m->type == MESSAGE_VERS) {
         node->is_actord = true;
-        note_rules(e, id, m->rules, fx);
+        node->rules = m->rules;
         if (CORE_HAS_PRESENCE && e->config.is_minimal) {
             node->needs_lists = !m->minimal;
         }
@@ -339,7 +327,7 @@ static void report_unnoticed_crash(struct engine *e, node_id id, uint64_t nonce,
 static void note_alive(struct engine *e, node_id id, const struct message *m, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    note_kind(e, id, m, fx);
+    note_kind(e, id, m);
     if (was_in_flight(e, node, m)) {
         return;
     }
@@ -374,8 +362,8 @@ static void note_readiness(struct engine *e, node_id id, const struct message *m
     if (m->type == MESSAGE_PING || m->type == MESSAGE_HIST) {
         node->ready = value_is_null(m->value) ? READY_NO : READY_YES;
     } else if (m->type == MESSAGE_VERS && m->unready) {
-        // The node has to show again that it can respond. One that runs actord 0.7.0 does not, and
-        // must not be asked while it is not ready (rule H6).
+        // The node has to show again that it can respond. Until then, it must not be asked while
+        // it is not ready (rule H6).
         if (CORE_HAS_LEASE && node->ready != READY_NO) {
             node->can_respond = false;
         }
@@ -476,8 +464,7 @@ void failure_detector_vanished(struct engine *e, node_id id, struct effects *fx)
     mark_expired(e, id, fx);
 }
 
-void failure_detector_view_received(struct engine *e, const struct message *view,
-                                    struct effects *fx)
+void failure_detector_view_received(struct engine *e, const struct message *view)
 {
     // Only the turn holder identifies itself in a list, by its position in `turn` (rule S1).
     if (view->turn == 0) {
@@ -490,10 +477,8 @@ void failure_detector_view_received(struct engine *e, const struct message *view
 
     struct node *node = nodes_get(&e->nodes, sender);
     node->timed_out = false;
-    // A node's `vers` may be lost, or sent during a partition. Its list then shows its release.
-    if (!node->is_actord) {
-        note_rules(e, sender, view->rules, fx);
-    }
+    // A node's `vers` may be lost, or sent during a partition. Its list has the version too.
+    node->rules = view->rules;
 }
 
 // Whether a transport reports the node as present, or may yet deliver its response to a question

@@ -66,10 +66,9 @@ void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx
 void failure_detector_lease_ended(struct engine *e, node_id id, struct effects *fx);
 
 // Clears the `timed_out` flag of the node that sent a member list. Heartbeats use the same channel
-// as member lists, so the list proves that the node's heartbeats can arrive again (rule L2). Logs
-// a warning if the list reveals an unsupported release (rule O1).
-void failure_detector_view_received(struct engine *e, const struct message *view,
-                                    struct effects *fx);
+// as member lists, so the list proves that the node's heartbeats can arrive again (rule L2). Also
+// records the sender's protocol version (rule O1).
+void failure_detector_view_received(struct engine *e, const struct message *view);
 
 // Updates the sender's table entry from a message: whether it is alive, whether it is ready, and
 // its preference. A `hist` names no sender, and updates only whether its head is ready.

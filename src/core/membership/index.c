@@ -118,7 +118,7 @@ void index_expire(struct engine *e, struct effects *fx)
 // indexes from its own member list.
 
 // Returns how long after a beacon its sender's member list must arrive. The list is sent when the
-// sender begins to hold the turn, which in older releases can be three gaps later.
+// sender begins to hold the turn, and the wait leaves three gaps for that.
 static int64_t view_wait_ns(const struct engine *e)
 {
     return e->params.gap_ns * 9 / 2 + 2 * params_slack_ns(&e->params);

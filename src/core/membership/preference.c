@@ -3,6 +3,7 @@
 // `never` of all members (rule S3).
 #include "preference.h"
 
+#include "core/base/predicates.h"
 #include "view_timer.h"
 
 // Member lists encode a node's preference as one number: NUMBER_NEVER if `never` is set, otherwise
@@ -40,15 +41,28 @@ void preference_received(struct engine *e, node_id id, struct preference prefere
     }
 }
 
+// In a mass start, every node delays its `vers` at random (rule M5). The first lists can precede
+// it, and then state no preference for that node.
+static bool is_mass_start(const struct engine *e)
+{
+    return e->drain.settled_view == 0 && group_is_large(e);
+}
+
+static bool has_introduced_itself(const struct engine *e, node_id id)
+{
+    return id == SELF || nodes_get(&e->nodes, id)->rules != 0;
+}
+
 bool preference_adopt(struct engine *e, const struct members *members)
 {
     bool is_wrong = false;
+    bool may_be_outdated = is_mass_start(e);
     for (uint32_t i = 0; i < members->count; i++) {
         uint32_t number = members->preferences != NULL ? members->preferences[i] : 0;
         node_id id = e->ranks.ids[i];
         if (id == SELF) {
             is_wrong = number != encode_preference(e->config.preference);
-        } else if (id != NODE_ABSENT) {
+        } else if (id != NODE_ABSENT && !(may_be_outdated && has_introduced_itself(e, id))) {
             preference_received(e, id, decode_preference(number));
         }
     }
@@ -75,6 +89,11 @@ uint32_t preference_choose_first(const struct engine *e, const node_id *ids, uin
 {
     struct preference leader = nodes_get(&e->nodes, ids[0])->preference;
     bool stays = is_led && !leader.never;
+    // Its `prefer` may be higher than it seems.
+    if (stays && !has_introduced_itself(e, ids[0]) && is_mass_start(e)) {
+        return 0;
+    }
+
     uint32_t first = stays ? 0 : count;
     int most = stays ? leader.prefer : -1;
     for (uint32_t i = 0; i < count; i++) {

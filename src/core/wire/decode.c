@@ -367,13 +367,12 @@ static enum drop read_data(struct reader *r, struct message *m)
 }
 
 // Reads the value of a key that belongs to the channel for member lists (GROUP/@). On the main
-// channel, `buffer` is NULL and these keys are skipped. The exception is the key `steady`, which
-// there means that the sender resigns as steady leader.
+// channel, `buffer` is NULL and these keys are skipped.
 static enum drop read_view_channel_key(struct reader *r, enum key key,
                                        struct members_buffer *buffer, struct message *m)
 {
     if (buffer == NULL) {
-        return key == KEY_STEADY ? read_negated(r, &m->resigns) : skip_item(r, 1);
+        return skip_item(r, 1);
     }
     if (key == KEY_VIEW) {
         return read_integer(r, 1, VIEW_MAX, &m->view);
@@ -383,9 +382,6 @@ static enum drop read_view_channel_key(struct reader *r, enum key key,
     }
     if (key == KEY_TURN) {
         return read_uint32(r, 1, MEMBERS_MAX, &m->turn);
-    }
-    if (key == KEY_STEADY) {
-        return skip_item(r, 1); // releases up to 0.7.0 send it for nodes of release 0.2.0
     }
     if (key == KEY_DATA) {
         return read_data(r, m);
@@ -544,7 +540,6 @@ static enum drop read_entry(struct reader *r, enum key key, struct members_buffe
     case KEY_WAITS:
     case KEY_SHARED:
     case KEY_TURN:
-    case KEY_STEADY:
     case KEY_DATA:
         return read_view_channel_key(r, key, buffer, m);
     default:

@@ -248,9 +248,6 @@ static void write_entry(struct writer *w, enum key key, const struct message *m)
     case KEY_SHARED:
         write_bool(w, key != KEY_READY);
         break;
-    case KEY_STEADY:
-        write_bool(w, false); // the sender is no longer the steady leader
-        break;
     case KEY_AWAY:
         write_away(w, m);
         break;
@@ -277,7 +274,7 @@ static bool needs_override(const struct params *p)
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
 }
 
-enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 37 : 18 };
+enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 36 : 17 };
 
 // Lists the optional keys that the message needs, in wire order. KEY_COUNT ends the list.
 static void list_optional_keys(const struct message *m, enum key optional[OPTIONAL_KEYS_MAX + 1])
@@ -302,7 +299,6 @@ static void list_optional_keys(const struct message *m, enum key optional[OPTION
         {KEY_WAITS, is_view && m->members.waits != NULL},
         {KEY_SHARED, is_view && m->shared},
         {KEY_TURN, is_view && m->turn > 0},
-        {KEY_STEADY, is_vers && m->resigns},
         {KEY_AWAY, is_vers ? m->away_s > 0 : is_view && m->members.away_s != NULL},
         {KEY_RULES, (is_vers || is_view) && m->rules > 0},
         {KEY_USED, is_vers && m->use != USE_GROUP},

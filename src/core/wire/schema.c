@@ -33,7 +33,6 @@ const struct name schema_key_names[KEYS_NAMED] = {
     [KEY_WAITS] = {"waits", 5},
     [KEY_SHARED] = {"shared", 6},
     [KEY_TURN] = {"turn", 4},
-    [KEY_STEADY] = {"steady", 6},
     [KEY_DATA] = {"data", 4},
 #if CORE_HAS_LEASE
     [KEY_EPOCH] = {"epoch", 5},

@@ -37,7 +37,6 @@ enum key {
     KEY_WAITS,
     KEY_SHARED,
     KEY_TURN,
-    KEY_STEADY,
     KEY_DATA,
     KEY_EPOCH,
     KEY_SEQ,
