@@ -48,8 +48,7 @@ struct actor_plain_ops {
     // Lets any MQTT connection connect without delay beside an idle one. Call right after open().
     void (*hurry)(struct actor_transport *connection);
     // Passes actor_link_test_login() to a link's own connection.
-    void (*test_login)(struct actor_transport *connection, bool (*has_role)(void *link),
-                       void *link);
+    void (*test_login)(struct actor_transport *connection);
 };
 
 #endif

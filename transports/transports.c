@@ -55,6 +55,22 @@ void transport_watch_records(const struct actor_transport_ops *ops,
 #endif
 }
 
+void transport_watch_leases(const struct actor_transport_ops *ops,
+                            struct actor_transport *transport,
+                            const struct transport_lease_ops *lease_ops, void *link)
+{
+#ifdef HAVE_MQTT
+    if (ops == &transport_mqtt) {
+        transport_mqtt_watch_leases(transport, lease_ops, link);
+    }
+#else
+    (void)ops;
+    (void)transport;
+    (void)lease_ops;
+    (void)link;
+#endif
+}
+
 void transport_watch_farewells(const struct actor_transport_ops *ops,
                                struct actor_transport *transport, transport_farewell_fn *farewell)
 {

@@ -206,12 +206,29 @@ static void on_publish(struct peer *peer, unsigned char type, const unsigned cha
         drop(peer);
         return;
     }
-    if (!is_large) {
+    if (broker->refused > 0 && is_group_topic((const char *)body + 2, read_uint16(body))) {
+        broker->refused--;
+        code = (unsigned char)broker->refusal;
+    } else if (!is_large) {
         echo_publish(peer, type, body, len);
     }
     if (is_qos1 && !broker->is_mute_pub && !is_string(body, broker->mute_topic)) {
         respond(peer, (unsigned char[]){0x40, v5 ? 3 : 2, id[0], id[1], code}, v5 ? 5 : 4);
     }
+}
+
+// Delivers presence records over MQTT 5.
+static void announce_crowd(struct peer *peer)
+{
+    for (int i = 0; i < 2 * peer->broker->crowd; i++) {
+        // A PUBLISH without properties. Every other one has the retain flag.
+        unsigned char packet[32] = {i % 2 == 0 ? 0x30 : 0x31, 17, 0, 12};
+        snprintf((char *)packet + 4, sizeof packet - 4, "actor/@/n%03d", i);
+        packet[17] = '{';
+        packet[18] = '}';
+        respond(peer, packet, 19);
+    }
+    peer->broker->crowd = 0;
 }
 
 static void on_packet(struct peer *peer, unsigned char type, const unsigned char *body, size_t len)
@@ -231,6 +248,7 @@ static void on_packet(struct peer *peer, unsigned char type, const unsigned char
             break;
         }
         if (v5) {
+            announce_crowd(peer);
             unsigned char suback = code_for(broker, body + 3 + body[2], broker->suback);
             respond(peer, (unsigned char[]){0x90, 4, body[0], body[1], 0, suback}, 6);
         } else {

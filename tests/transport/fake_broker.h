@@ -40,6 +40,8 @@ struct fake_broker {
     bool ends_for_retained; // disconnects for a retained message, without warning in CONNACK
     const char *withheld;   // a group topic whose packets are not delivered back; NULL: none
     int lost;               // this many of the next group packets are not delivered back
+    int refused, refusal;   // this many of them are refused instead, with this reason code
+    int crowd; // before the next SUBACK, so many retained records arrive, and as many new ones
     enum fake_presences presences;
     // A record of what clients have done.
     int connections;

@@ -320,12 +320,11 @@ TEST(restart_of_the_broker_clears_the_suspicion_of_a_topic)
     RUN_UNTIL(delivery(EVENTS) == ACTOR_DELIVERY_ACCEPTED, SOON_MS);
 }
 
-// A node that no longer receives sends its will itself. With `hold`, its record stays (rule L6).
-TEST(silent_group_topic_clears_the_record_unless_the_link_holds, .loops = 2)
+// A node that no longer receives clears its record itself, with or without `hold` (rule H1).
+TEST(silent_group_topic_clears_the_record, .loops = 2)
 {
     static const struct actor_transport_option hold[] = {{"hold", "yes"}, {NULL, NULL}};
-    bool holds = _i;
-    if (holds) {
+    if (_i == 1) {
         a.config.options = hold;
     }
     fake.presences = FAKE_ALL;
@@ -336,7 +335,7 @@ TEST(silent_group_topic_clears_the_record_unless_the_link_holds, .loops = 2)
     RUN_UNTIL(!a.is_up, SOON_MS);
     int requests = fake.requests;
     RUN_UNTIL(fake.requests > requests, SOON_MS); // the next subscription follows the will
-    ck_assert_int_eq(fake.retained, holds ? 1 : 2);
+    ck_assert_int_eq(fake.retained, 2);
 }
 
 // The ACL may allow the link's own identifier what it denies to the trial's.
@@ -407,7 +406,7 @@ TEST(login_is_tested_before_the_link_comes_up, .loops = COUNT(logins))
     a.config.user = logins[_i].user;
     host_open(&a);
     transport_mqtt_info.set_pace(a.transport, false, true);
-    transport_mqtt_info.plain->test_login(a.transport, NULL, &a);
+    transport_mqtt_info.plain->test_login(a.transport);
     host_join(&a, "g");
     RUN_UNTIL(a.is_up, 2 * SOON_MS);
     int connections = 1 + logins[_i].tests * (fake.evicts ? 2 : 1);
@@ -428,4 +427,106 @@ TEST(login_is_tested_before_the_link_comes_up, .loops = COUNT(logins))
     RUN_UNTIL(client.ups + client.downs > 0, SOON_MS);
     ck_assert_int_eq(contains(client.reasons, "one connection for each login"), fake.evicts);
     host_stop(&client);
+}
+
+// --- Single packets ------------------------------------------------------------------------------
+
+CASE("L3: lost and refused packets");
+
+static int64_t lost_ns, acknowledged_at_loss_ns;
+
+static void on_lost(void *link, const char *channel, int64_t sent_ns)
+{
+    ck_assert_str_eq(channel, "g");
+    if (sent_ns > lost_ns) {
+        lost_ns = sent_ns;
+        acknowledged_at_loss_ns = ((const struct host *)link)->proved_ns;
+    }
+}
+
+static bool has_no_role(void *link)
+{
+    (void)link;
+    return false;
+}
+
+static void come_up_and_watch_losses(void)
+{
+    static const struct transport_lease_ops ops = {.lost = on_lost, .has_role = has_no_role};
+    lost_ns = 0;
+    come_up(false);
+    transport_watch_leases(&transport_mqtt, a.transport, &ops, &a);
+}
+
+// Sends so many packets at once, and waits for an acknowledgement that covers them. Checks that the
+// loss of the last one was reported before that.
+static void send_and_expect_loss(int count)
+{
+    int64_t before_ns = 0;
+    for (int i = 0; i < count; i++) {
+        before_ns = now_ns();
+        host_say(&a, "g", i == 0 ? "heartbeat" : "list");
+    }
+    int64_t after_ns = now_ns();
+    RUN_UNTIL(a.proved_ns >= before_ns, SOON_MS);
+    ck_assert_int_ge(lost_ns, before_ns);
+    ck_assert_int_le(lost_ns, after_ns);
+    ck_assert_int_lt(acknowledged_at_loss_ns, before_ns);
+}
+
+TEST(packet_that_comes_back_is_not_reported_as_lost)
+{
+    come_up_and_watch_losses();
+    int64_t before_ns = now_ns();
+    host_say(&a, "g", "heartbeat");
+    RUN_UNTIL(a.proved_ns >= before_ns, SOON_MS);
+    ck_assert_int_eq(lost_ns, 0);
+}
+
+TEST(loss_is_reported_before_an_acknowledgement_covers_the_packet)
+{
+    come_up_and_watch_losses();
+    fake.lost = 1;
+    send_and_expect_loss(1);
+    ck_assert_int_eq(a.downs, 0);
+}
+
+enum { IMPLEMENTATION_SPECIFIC_ERROR = 0x83, QUOTA_EXCEEDED = 0x97 };
+
+static const int throttling_codes[] = {IMPLEMENTATION_SPECIFIC_ERROR, QUOTA_EXCEEDED};
+
+// The broker refuses one packet, and later two in a row.
+TEST(packets_that_are_refused_for_the_load_are_only_lost, .loops = COUNT(throttling_codes))
+{
+    come_up_and_watch_losses();
+    fake.refusal = throttling_codes[_i];
+    for (int count = 1; count <= 2; count++) {
+        int greetings = a.greetings;
+        fake.refused = count;
+        send_and_expect_loss(count);
+        ck_assert_int_eq(a.greetings, greetings + 1);
+    }
+    ck_assert_int_eq(a.downs, 0);
+}
+
+TEST(refusal_of_the_test_packet_too_takes_the_link_down, .loops = COUNT(throttling_codes))
+{
+    come_up(false);
+    int greetings = a.greetings;
+    fake.refusal = throttling_codes[_i];
+    fake.refused = 2;
+    host_say(&a, "g", "heartbeat");
+    RUN_UNTIL(a.downs == 1, SOON_MS);
+    ck_assert(contains(a.reason, "the broker does not allow publishing to actor/g ("));
+    ck_assert_int_eq(a.greetings, greetings + 1);
+}
+
+TEST(other_refusal_takes_the_link_down_at_once)
+{
+    come_up(false);
+    fake.refusal = NOT_AUTHORIZED;
+    fake.refused = 1;
+    host_say(&a, "g", "heartbeat");
+    RUN_UNTIL(a.downs == 1, SOON_MS);
+    ck_assert_str_eq(a.reason, "the broker does not allow publishing to actor/g (Not authorized)");
 }

@@ -548,3 +548,85 @@ int main(void)
     skip_without("mosquitto");
     return test_run("presence");
 }
+
+// --- Leaders and their wills ---------------------------------------------------------------------
+
+CASE("L6: wills");
+
+// A node of release 0.13.0 with `hold` has this will, and keeps its record.
+TEST(closed_counts_as_a_will)
+{
+    struct host a;
+    mosquitto_run(&broker, "allow_anonymous true\n");
+    start_host(&a, "a");
+    publish(&a, "actor/@/old", "{}", true);
+    publish(&a, "actor/@/old", "closed", false);
+    RUN_UNTIL(contains(a.peers, "-old \n"), SOON_MS);
+    ck_assert_str_eq(a.peers, "+old {}\n-old \n");
+    host_stop(&a);
+}
+
+static void open_at_fake(struct host *host, struct fake_broker *fake,
+                         const struct actor_transport_option *options)
+{
+    host_prepare(host, &transport_mqtt, "a");
+    fake_broker_start(fake, &host->loop);
+    host->config.address = "127.0.0.1";
+    host->config.port = fake->port;
+    if (options != NULL) {
+        host->config.options = options;
+    }
+    host_open(host);
+}
+
+TEST(will_of_a_node_with_hold_clears_its_record)
+{
+    static const struct actor_transport_option hold[] = {{"hold", "yes"}, {NULL, NULL}};
+    struct host a;
+    struct fake_broker fake;
+    open_at_fake(&a, &fake, hold);
+    RUN_UNTIL(a.is_up, SOON_MS);
+    ck_assert_int_eq(fake.wills[0], 0);
+    ck_assert(fake.will_retained);
+    fake_broker_stop(&fake);
+    host_stop(&a);
+}
+
+CASE("J1: a leader in a crowd");
+
+static bool is_leader;
+
+static bool has_role(void *link)
+{
+    (void)link;
+    return is_leader;
+}
+
+static void ignore_loss(void *link, const char *channel, int64_t sent_ns)
+{
+    (void)link, (void)channel, (void)sent_ns;
+}
+
+// 200 nodes announce themselves while the host subscribes, which would delay it by 9.6 s.
+// The records of as many others are retained, which would delay its test packet by 0.5 s.
+TEST(steady_leader_skips_the_delays_for_a_crowd, .loops = 2)
+{
+    static const struct transport_lease_ops ops = {.lost = ignore_loss, .has_role = has_role};
+    struct host a;
+    struct fake_broker fake;
+    is_leader = _i == 1;
+    getrandom_fails = true;
+    open_at_fake(&a, &fake, NULL);
+    transport_watch_leases(&transport_mqtt, a.transport, &ops, NULL);
+    fake.crowd = 200;
+    host_join(&a, "g");
+
+    RUN_UNTIL(contains(a.peers, "+n000 "), SOON_MS);
+    int64_t arrived_ns = now_ns();
+    RUN_UNTIL(a.greetings == 1, SOON_MS);
+    ck_assert_int_eq(now_ns() - arrived_ns < 400 * INT64_C(1000000), is_leader);
+    RUN_UNTIL(a.is_up, 2 * SOON_MS);
+    ck_assert_int_eq(now_ns() - arrived_ns < 9 * INT64_C(1000000000), is_leader);
+    fake_broker_stop(&fake);
+    host_stop(&a);
+}

@@ -59,3 +59,36 @@ TEST(an_echo_ends_the_wait_for_earlier_packets)
     ck_assert_int_eq(receive('p'), 3);
     ck_assert_int_eq(mqtt_echoes_missing_of_all_ns(&all), INT64_MAX);
 }
+
+CASE("L3: lost packets");
+
+TEST(packets_that_come_back_in_order_are_not_lost)
+{
+    publish("vbp");
+    receive('v');
+    receive('b');
+    ck_assert_int_eq(echoes.lost_ns, 0);
+}
+
+TEST(echo_shows_the_loss_of_the_packets_before_it)
+{
+    publish("vbpq");
+    receive('p');
+    ck_assert_int_eq(echoes.lost_ns, 2);
+    receive('q');
+    ck_assert_int_eq(echoes.lost_ns, 2);
+}
+
+TEST(first_of_two_equal_packets_counts_as_lost)
+{
+    publish("bb");
+    receive('b');
+    ck_assert_int_eq(echoes.lost_ns, 1);
+}
+
+TEST(packets_that_are_given_up_are_lost)
+{
+    publish("vb");
+    mqtt_echoes_clear(&echoes);
+    ck_assert_int_eq(echoes.lost_ns, 2);
+}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "channel_table.h"
-#include "base/util/hash.h"
 
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,73 +23,42 @@ void channel_list_free(struct channel_entry **first)
     }
 }
 
-// --- Hash table ----------------------------------------------------------------------------------
+// --- Search tree ---------------------------------------------------------------------------------
 
-enum { INITIAL_CAPACITY = 8 };
-
-static struct channel_entry **bucket_of(const struct channel_table *table, const char *name)
+static int compare_names(const void *a, const void *b)
 {
-    return &table->buckets[fnv1a32_text(name) % table->capacity];
-}
-
-static void put(const struct channel_table *table, struct channel_entry *group)
-{
-    struct channel_entry **list = bucket_of(table, group->name);
-    group->next_in_bucket = *list;
-    *list = group;
-}
-
-static bool grow(struct channel_table *table)
-{
-    struct channel_table old = *table;
-    unsigned capacity = old.capacity > 0 ? 2 * old.capacity : INITIAL_CAPACITY;
-    struct channel_entry **buckets = calloc(capacity, sizeof(struct channel_entry *));
-    if (buckets == NULL) {
-        return false;
-    }
-    table->buckets = buckets;
-    table->capacity = capacity;
-    for (unsigned i = 0; i < old.capacity; i++) {
-        while (old.buckets[i] != NULL) {
-            struct channel_entry *group = old.buckets[i];
-            old.buckets[i] = group->next_in_bucket;
-            put(table, group);
-        }
-    }
-    free(old.buckets);
-    return true;
+    const struct channel_entry *first = a, *second = b;
+    return strcmp(first->name, second->name);
 }
 
 bool channel_table_add(struct channel_table *table, struct channel_entry *group)
 {
-    if (table->count == table->capacity && !grow(table)) {
+    if (tsearch(group, &table->root, compare_names) == NULL) {
         return false;
     }
-    put(table, group);
     table->count++;
     return true;
 }
 
 void channel_table_remove(struct channel_table *table, const struct channel_entry *group)
 {
-    struct channel_entry **at = bucket_of(table, group->name);
-    while (*at != group) {
-        at = &(*at)->next_in_bucket;
-    }
-    *at = group->next_in_bucket;
+    tdelete(group, &table->root, compare_names);
     table->count--;
 }
 
 struct channel_entry *channel_table_find(const struct channel_table *table, const char *name)
 {
-    struct channel_entry *group = table->capacity > 0 ? *bucket_of(table, name) : NULL;
-    while (group != NULL && strcmp(group->name, name) != 0) {
-        group = group->next_in_bucket;
-    }
-    return group;
+    const struct channel_entry key = {.name = name};
+    struct channel_entry *const *found = tfind(&key, &table->root, compare_names);
+    return found != NULL ? *found : NULL;
+}
+
+static void keep_entry(void *entry)
+{
+    (void)entry; // the list owns it
 }
 
 void channel_table_free(struct channel_table *table)
 {
-    free(table->buckets);
+    tdestroy(table->root, keep_entry);
 }

@@ -8,8 +8,7 @@
 
 struct channel_entry {
     struct channel_entry *next;
-    const char *name;                     // points into the same allocation
-    struct channel_entry *next_in_bucket; // next entry in the same hash bucket
+    const char *name; // points into the same allocation
 };
 
 // Iterates over a list. `item` is a pointer variable of the transport's per-group type.
@@ -23,14 +22,14 @@ struct channel_entry **channel_list_find(struct channel_entry **first, const cha
 // Frees every group in the list.
 void channel_list_free(struct channel_entry **first);
 
-// A hash table over a list, for a transport that looks up a group for every packet. Zero-initialize
-// before use.
+// A search tree over a list, for a transport that looks up a group for every packet.
+// Zero-initialize before use.
 struct channel_table {
-    struct channel_entry **buckets; // `capacity` buckets
-    unsigned count, capacity;
+    void *root; // of tsearch()
+    unsigned count;
 };
 
-// Adds a group. Returns false, with the table unchanged, when out of memory.
+// Adds a group with a new name. Returns false, with the table unchanged, when out of memory.
 bool channel_table_add(struct channel_table *table, struct channel_entry *group);
 void channel_table_remove(struct channel_table *table, const struct channel_entry *group);
 struct channel_entry *channel_table_find(const struct channel_table *table,

@@ -198,7 +198,7 @@ void mqtt_connection_report_send_only(struct actor_transport *transport, const s
              "the broker accepts messages on %s but does not deliver them; check the ACL: this "
              "user may %s%s",
              topic->text, rights, dot_hint);
-    mqtt_presence_send_will(transport->presence);
+    mqtt_presence_withdraw(transport->presence);
     mqtt_presence_down(transport->presence);
     mqtt_publish_schedule_flush(transport);
     forget_echoes(transport);
@@ -209,9 +209,12 @@ void mqtt_connection_report_send_only(struct actor_transport *transport, const s
 // A node that arrives sends several messages to all others. If hundreds sent theirs at once, the
 // broker could not accept new connections in time, and each abandoned connection would send a will
 // to all. The link therefore stays down for a random part of a time that grows with the arrivals
-// since it connected.
+// since it connected. A steady leader does not wait, because its lease would run out.
 static uint64_t crowd_delay_ms(const struct actor_transport *transport)
 {
+    if (mqtt_has_role(transport)) {
+        return 0;
+    }
     uint64_t arrivals = (uint64_t)MAX(transport->arrivals - ARRIVALS_FREE, 0);
     uint64_t up_ms = transport->connected_ms + arrivals * transport->ms_per_arrival;
     return up_ms - MIN(up_ms, uv_now(transport->config.loop));
@@ -460,7 +463,7 @@ void mqtt_connection_lost(struct actor_transport *transport, const struct mqtt_i
     char reason[HOST_REASON_MAX];
     mqtt_negotiation_learn_limit(&transport->negotiation, item->code, 0);
     mqtt_describe_loss(item->code, reason, sizeof reason);
-    if (!transport->is_plain && mqtt_presence_holds(transport->presence)) {
+    if (transport->holds) {
         transport->hold_end_ms = uv_now(transport->config.loop) + HOLD_RETRIES_MS;
     }
     if (mqtt_guard_lost(&transport->guard, item->code)) {

@@ -23,6 +23,14 @@ void mqtt_echo_check_schedule(struct actor_transport *transport)
     }
 }
 
+// Call after each change of the topic's echoes that may give up a packet.
+static void report_loss(const struct actor_transport *transport, const struct topic *topic)
+{
+    if (topic->echoes.lost_ns != 0 && transport->lease_ops != NULL) {
+        transport->lease_ops->lost(transport->link, topic->link.name, topic->echoes.lost_ns);
+    }
+}
+
 int mqtt_echo_check_publish(struct actor_transport *transport, struct topic *topic,
                             const void *bytes, size_t len,
                             struct mqtt_publish_options publish_options)
@@ -33,6 +41,7 @@ int mqtt_echo_check_publish(struct actor_transport *transport, struct topic *top
     if (!mqtt_echoes_expect(&topic->echoes, bytes, len, clock_boottime_ns())) {
         return -ENOMEM;
     }
+    report_loss(transport, topic);
     topic->is_last_qos0 = publish_options.is_qos0;
     mqtt_echo_check_schedule(transport);
     return mqtt_publish(transport, topic->text, bytes, len, publish_options);
@@ -49,6 +58,7 @@ static bool send_probe(struct actor_transport *transport, struct topic *topic)
     if (len == 0) {
         mqtt_connection_set_verified(transport, topic, true);
         mqtt_echoes_clear(&topic->echoes);
+        report_loss(transport, topic);
         return true;
     }
     return mqtt_echo_check_publish(transport, topic, packet, len,
@@ -71,6 +81,20 @@ void mqtt_echo_check_probe(struct actor_transport *transport, struct topic *topi
              "the broker's packet size limit of %zu bytes is too small for a group's packets",
              transport->limits.packet_max);
     mqtt_connection_retry_later(transport, RETRY_LIMITS_MS, reason);
+}
+
+bool mqtt_echo_check_throttled(struct actor_transport *transport, struct topic *topic,
+                               int64_t sent_ns)
+{
+    if (transport->state != UP) {
+        return false;
+    }
+    if (topic->throttled_ns != 0) {
+        return sent_ns < topic->throttled_ns; // the test packet decides
+    }
+    topic->throttled_ns = clock_boottime_ns();
+    send_probe(transport, topic);
+    return true;
 }
 
 void mqtt_echo_check_defer_probe(struct actor_transport *transport, struct topic *topic,
@@ -216,6 +240,8 @@ void mqtt_echo_check_on_echo(struct actor_transport *transport, struct topic *to
                              int64_t sent_ns)
 {
     int64_t oldest_ns = mqtt_echo_check_missing_ns(transport);
+    topic->throttled_ns = 0;
+    report_loss(transport, topic);
     mqtt_connection_set_verified(transport, topic, true);
     if (oldest_ns > transport->reprobed_ns) {
         transport->reprobed_ns = 0;

@@ -43,4 +43,9 @@ void mqtt_echo_check_report_ack(struct actor_transport *transport, int64_t sent_
 void mqtt_echo_check_on_echo(struct actor_transport *transport, struct topic *topic,
                              int64_t sent_ns);
 
+// Handles the broker's refusal of a packet for its load or a quota. Returns true if the packet only
+// counts as lost, and false if the broker has refused the test packet after it too.
+bool mqtt_echo_check_throttled(struct actor_transport *transport, struct topic *topic,
+                               int64_t sent_ns);
+
 #endif

@@ -37,6 +37,10 @@ static void on_subscribed(struct actor_transport *transport, const struct mqtt_i
         return;
     }
     uint64_t waited_ms = uv_now(transport->config.loop) - transport->connected_ms;
+    if (transport->state == SUBSCRIBING && mqtt_has_role(transport)) {
+        mqtt_echo_check_probe(transport, topic); // its lease would run out during a delay
+        return;
+    }
     if (is_crowded(transport) || topic->is_verified) {
         mqtt_echo_check_defer_probe(transport, topic, UINT64_MAX);
     } else if (transport->state == SUBSCRIBING && waited_ms > SLOW_MS &&
@@ -45,6 +49,17 @@ static void on_subscribed(struct actor_transport *transport, const struct mqtt_i
     } else {
         mqtt_echo_check_probe(transport, topic);
     }
+}
+
+// EMQX and VerneMQ refuse single packets when a rate limit or their load is exceeded.
+static bool is_only_lost(struct actor_transport *transport, struct topic *topic,
+                         const struct mqtt_item *refused)
+{
+    enum { IMPLEMENTATION_SPECIFIC_ERROR = 0x83, QUOTA_EXCEEDED = 0x97 };
+    if (refused->code != IMPLEMENTATION_SPECIFIC_ERROR && refused->code != QUOTA_EXCEEDED) {
+        return false;
+    }
+    return mqtt_echo_check_throttled(transport, topic, refused->queued_ns);
 }
 
 static void on_published(struct actor_transport *transport, const struct mqtt_item *item)
@@ -69,7 +84,7 @@ static void on_published(struct actor_transport *transport, const struct mqtt_it
     bool is_new = mqtt_negotiation_learn_limit(&transport->negotiation, item->code, bytes);
     snprintf(reason, sizeof reason, "the broker does not allow publishing to %s (%s)", item->text,
              mqtt_reason_name(item->code));
-    if (topic != NULL) {
+    if (topic != NULL && !is_only_lost(transport, topic, item)) {
         mqtt_connection_retry_later(transport, is_new ? RETRY_FIRST_MS : RETRY_REFUSED_MS, reason);
     } else if (ratelimit_allow(&transport->refused, clock_boottime_ns())) {
         host_log(&transport->config, ACTOR_LOG_WARNING, "%s: %" PRIu64 " refused so far", reason,

@@ -99,20 +99,6 @@ void mqtt_presence_withdraw(struct mqtt_presence *p)
     p->is_up = false; // prevents further announcements, even in response to a query
 }
 
-bool mqtt_presence_holds(const struct mqtt_presence *p)
-{
-    return host_option(p->config, "hold") != NULL;
-}
-
-void mqtt_presence_send_will(struct mqtt_presence *p)
-{
-    if (!mqtt_presence_holds(p)) {
-        mqtt_presence_withdraw(p);
-    } else if (p->is_up && p->about != NULL) {
-        p->send(p->context, p->topic, TRANSPORT_CLOSED, strlen(TRANSPORT_CLOSED), false, 0);
-    }
-}
-
 // --- Peers ---------------------------------------------------------------------------------------
 
 static void clear(struct mqtt_presence *p, const char *name)
@@ -154,6 +140,13 @@ static bool may_be_name(const char *name)
     return len <= NAME_MAX_BYTES && name[len] == '\0';
 }
 
+// A will is empty, or MQTT_GONE on a broker that refuses an empty one. That of a node with `rules`
+// 4 and the setting `hold` is "closed" (rule L6).
+static bool is_will(const char *about)
+{
+    return about[0] == '\0' || strcmp(about, MQTT_GONE) == 0 || strcmp(about, "closed") == 0;
+}
+
 static void receive_announcement(struct mqtt_presence *p, const char *name, const void *bytes,
                                  size_t len, bool retained)
 {
@@ -162,17 +155,10 @@ static void receive_announcement(struct mqtt_presence *p, const char *name, cons
         return;
     }
     memcpy(about, bytes, len);
-    if (strcmp(about, TRANSPORT_CLOSED) == 0) {
-        const struct actor_transport_peer peer = {.name = name, .about = TRANSPORT_CLOSED};
-        p->config->host_ops->peer(p->config->host, NULL, &peer);
-        return;
+    if (retained && strcmp(about, MQTT_GONE) == 0) {
+        clear(p, name);
     }
-    // MQTT_GONE means that the node is gone. It is the will's payload on brokers that refuse an
-    // empty will.
-    if (strcmp(about, MQTT_GONE) == 0) {
-        if (retained) {
-            clear(p, name);
-        }
+    if (is_will(about)) {
         len = 0;
     }
     host_report_peer(p->config, name, len > 0 ? about : NULL);
@@ -193,8 +179,7 @@ static void receive_own_topic(struct mqtt_presence *p, const void *bytes, size_t
     memcpy(about, bytes, len);
 
     // The will of this node's previous process, for example, clears the announcement.
-    bool is_cleared =
-        len == 0 || strcmp(about, MQTT_GONE) == 0 || strcmp(about, TRANSPORT_CLOSED) == 0;
+    bool is_cleared = is_will(about);
     if (is_cleared) {
         announce(p);
     }
@@ -203,8 +188,7 @@ static void receive_own_topic(struct mqtt_presence *p, const void *bytes, size_t
     }
 }
 
-// Returns whether a query addresses this node. An empty query, as older agents send, addresses all
-// nodes.
+// Returns whether a query addresses this node. An empty query addresses all nodes.
 static bool is_queried(const struct mqtt_presence *p, const void *names, size_t len)
 {
     char own[QUOTED_MAX];

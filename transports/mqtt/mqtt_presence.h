@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tracks which nodes are online over MQTT (rule H1). Each node publishes an announcement, its
-// retained presence record, on PREFIX/@/NODE. Its will clears that record. With `hold`, the will is
-// TRANSPORT_CLOSED instead, and leaves the record in place. This file responds to queries; the host
-// decides whom to ask, and what silence means (rule H4).
+// retained presence record, on PREFIX/@/NODE. Its will clears that record. This file responds to
+// queries; the host decides whom to ask, and what silence means (rule H4).
 #ifndef TRANSPORTS_MQTT_MQTT_PRESENCE_H
 #define TRANSPORTS_MQTT_MQTT_PRESENCE_H
 
@@ -40,10 +39,6 @@ void mqtt_presence_up(struct mqtt_presence *presence, bool has_retain);
 void mqtt_presence_down(struct mqtt_presence *presence);
 // Clears this node's presence message on the broker, if the link is up.
 void mqtt_presence_withdraw(struct mqtt_presence *presence);
-// Whether the host has passed the option `hold`, so that a lease may outlast the connection.
-bool mqtt_presence_holds(const struct mqtt_presence *presence);
-// Publishes what this node's will would, if the link is up. The node may still have a lease.
-void mqtt_presence_send_will(struct mqtt_presence *presence);
 
 // Reports that the broker has acknowledged a publish to `topic`.
 void mqtt_presence_published(struct mqtt_presence *presence, const char *topic);

@@ -72,6 +72,7 @@ struct topic {
     bool is_last_qos0;         // the last packet used QoS 0, so the broker will not acknowledge it
     bool is_verified;          // the current subscription is known to deliver messages
     int64_t joined_ns;         // when the group was joined
+    int64_t throttled_ns;      // when a test packet followed a refusal; 0: an echo has come since
     struct mqtt_echoes echoes; // packets that the broker has not yet echoed back
     char text[];
 };
@@ -105,6 +106,7 @@ struct actor_transport {
     int flap_count;              // short-lived connections in a row
     int probe_fd;                // socket of the TCP test in state PROBING; otherwise -1
     uint64_t restart_end_ms;     // uv_now() time at which fast retries end; see RESTART_MS
+    bool holds;                  // the host has passed the option `hold` (rule L9)
     uint64_t hold_end_ms;        // uv_now() time; see HOLD_RETRIES_MS, the longest default lease
     int early_packets;         // received from other nodes since the subscription began; saturates
     int arrivals;              // new presence messages in that time, up to ARRIVALS_MAX
@@ -125,6 +127,8 @@ struct actor_transport {
     struct mqtt_echo_list missing; // packets of all topics that the broker has not yet echoed back
     struct mqtt_echoes abandoned;  // the same for topics that were left
     struct mqtt_presence *presence;
+    const struct transport_lease_ops *lease_ops; // may be NULL
+    void *link;                                  // their argument
     struct mqtt_guard guard;
     struct tls_watch tls_watch;
     struct plain_config plain;
@@ -138,5 +142,11 @@ struct actor_transport {
     struct ratelimit unsent, retained, refused, unanswered, too_large;
     char client_id[CLIENT_ID_MAX];
 };
+
+// Whether the host is a steady leader, whose lease can outlast an outage of the link.
+static inline bool mqtt_has_role(const struct actor_transport *transport)
+{
+    return transport->lease_ops != NULL && transport->lease_ops->has_role(transport->link);
+}
 
 #endif

@@ -77,12 +77,6 @@ static bool may_evict(const struct mqtt_guard *guard)
     return guard->second == SECOND_UNKNOWN && (config->user != NULL || config->cert_file != NULL);
 }
 
-// A lease can outlast an outage of the link.
-static bool holds_role(const struct mqtt_guard *guard)
-{
-    return guard->holds_role != NULL && guard->holds_role(guard->link);
-}
-
 // The test may end the link's connection, so it runs only before the link reports that it is up.
 static bool is_test_due(const struct mqtt_guard *guard)
 {
@@ -96,7 +90,7 @@ static bool is_test_due(const struct mqtt_guard *guard)
     if (guard->trial != NULL || guard->client == CLIENT_ADMITTED) {
         return true;
     }
-    return (guard->link != NULL || guard->has_suspicion) && !holds_role(guard);
+    return (guard->is_test_requested || guard->has_suspicion) && !mqtt_has_role(guard->transport);
 }
 
 static bool wants_trials(const struct mqtt_guard *guard)
@@ -317,17 +311,15 @@ void mqtt_guard_advance(struct mqtt_guard *guard)
 
 // --- The test of the login -----------------------------------------------------------------------
 
-void mqtt_guard_request_test(struct actor_transport *transport, bool (*has_role)(void *link),
-                             void *link)
+void mqtt_guard_request_test(struct actor_transport *transport)
 {
-    transport->guard.holds_role = has_role;
-    transport->guard.link = link;
+    transport->guard.is_test_requested = true;
 }
 
 bool mqtt_guard_run_test(struct mqtt_guard *guard)
 {
     // The broker may have restarted with other rules.
-    if (guard->client == CLIENT_REFUSED && !holds_role(guard)) {
+    if (guard->client == CLIENT_REFUSED && !mqtt_has_role(guard->transport)) {
         guard->client = CLIENT_NONE;
         guard->second = SECOND_UNKNOWN;
     }

@@ -29,8 +29,7 @@ struct mqtt_guard {
     size_t held_bytes;
     enum second second;
     enum { CLIENT_NONE, CLIENT_ADMITTED, CLIENT_REFUSED } client; // the last one that has asked
-    void *link;                                                   // NULL: it has requested no test
-    bool (*holds_role)(void *link);
+    bool is_test_requested;
     uint64_t second_ms;            // uv_now() time at which a second connection last began
     struct actor_transport *trial; // NULL: none
     bool is_trial_up, has_suspicion;
@@ -56,8 +55,7 @@ int mqtt_guard_delivery(struct actor_transport *transport, const char *topic);
 void mqtt_guard_advance(struct mqtt_guard *guard);
 
 // Implements test_login() of actor_plain_ops.
-void mqtt_guard_request_test(struct actor_transport *transport, bool (*has_role)(void *link),
-                             void *link);
+void mqtt_guard_request_test(struct actor_transport *transport);
 
 // Starts the test if it is due. Returns true while it runs; the link must not report up until then.
 bool mqtt_guard_run_test(struct mqtt_guard *guard);

@@ -23,7 +23,7 @@ struct mqtt_broker {
     bool is_urgent;
     bool is_plain;  // the will is `will_text`, and not a presence record's end
     bool is_client; // a plain connection beside a link, which may receive a whole fleet
-    bool holds; // a link with `hold`: the will is `will_text` too, and silence ends a connection
+    bool holds;     // a link with `hold`: silence ends a connection
     char will_text[PLAIN_WILL_MAX]; // never retained; "": none
 };
 
