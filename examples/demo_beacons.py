@@ -93,7 +93,7 @@ class Site:
         self.start(name, self.on_agent, "env", f"STATE_DIRECTORY={state}", *command)
 
     def start_line(self, name: str) -> None:
-        options = f"-t {self.url} -g job -n {name} --hold --lease {LEASE_S} --log error"
+        options = f"-t {self.url} -g job -n {name} --lease {LEASE_S} --log error"
         command = [ACTORD, *options.split(), "--", "sh", "-c", JOB]
         self.start(name, lambda line: self.on_job(name, line), *command, last_line="stopped")
 
@@ -187,7 +187,7 @@ def run(site: Site) -> None:
     site.start("delta", site.on_program, PROGRAM, "delta", site.url)
     site.expect("join", "delta")
 
-    announce(f"{' and '.join(JOB_HOSTS)} run `actord --hold --lease {LEASE_S:g} ... -- JOB`. Expect the job on one.")
+    announce(f"{' and '.join(JOB_HOSTS)} run `actord --lease {LEASE_S:g} ... -- JOB`. Expect the job on one.")
     for name in JOB_HOSTS:
         site.start_line(name)
     site.wait("the job", lambda: site.job_host)

@@ -8,7 +8,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define JOB_NS (INT64_C(500) * 1000000) // the longest that a job may take
+#define JOB_NS (INT64_C(500) * 1000000)    // the longest that a job may take
+#define LEASE_NS (INT64_C(3) * 1000000000) // the longest that a crash leaves the job undone
 
 static void do_job(int number)
 {
@@ -25,6 +26,7 @@ int main(int argc, char **argv)
     actor_link_config_set_name(node, argc > 1 ? argv[1] : "singleton");
     actor_link_config_set_url(node, argc > 2 ? argv[2] : "local:");
     actor_config_set_group(group, "nightly");
+    actor_config_set_lease(group, LEASE_NS);
     int error = actor_link_new(&link, node);
     error = error == 0 ? actor_new(&actor, link, group, NULL, NULL) : error;
     error = error == 0 ? actor_link_start(link) : error;

@@ -7,7 +7,7 @@ from typing import Any
 from apscheduler.schedulers.background import BackgroundScheduler
 from libasyncactor import Actor, Role
 
-actor = Actor(os.environ.get("ACTOR_URL", "local:"), group="scheduler", cycle=2, gap=0.3)
+actor = Actor(os.environ.get("ACTOR_URL", "local:"), group="scheduler", cycle=2, gap=0.3, lease=1.5)
 scheduler = BackgroundScheduler(timezone="UTC")
 
 

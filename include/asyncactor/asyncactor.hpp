@@ -363,7 +363,7 @@ class actor
     }
 
     // Returns whether this node holds `roles` (enum actor_roles) for at least `time`. Call it
-    // before each action. Preemption can end the steady role sooner; see retain_lease().
+    // before each action.
     bool may_act(unsigned roles, nanoseconds time = nanoseconds(0)) const noexcept
     {
         return actor_may_act(c_actor(), roles, time.count());

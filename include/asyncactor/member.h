@@ -15,9 +15,9 @@ extern "C" {
 // returned, and must not block. Their strings are valid during the call.
 struct actor_callbacks {
     // The steady leader has changed. `name` is "" while none is known. A stalled process learns of
-    // a change late, so guard each protected action with actor_may_act(). Without this callback,
-    // the program leaves the role to nodes that have work for it, until it calls actor_may_act()
-    // with ACTOR_ROLE_STEADY. Only that call makes idle agents give way.
+    // a change late, so guard each protected action with actor_may_act(). Until the program
+    // has called that with ACTOR_ROLE_STEADY, it leaves the role to the nodes that have, and
+    // without this callback to all agents too. Only that call makes idle nodes give way.
     void (*leader)(void *context, const char *name, bool is_self);
     // Another node has joined, or was a member already when this node joined.
     void (*join)(void *context, const char *name);
@@ -49,7 +49,7 @@ struct actor_callbacks {
     // never.
     double alive_within;
     // The steady leader's lease in seconds, after which a silent leader is replaced: 3 to 23 at the
-    // default cycle. A shorter lease sends more heartbeats. 0: the longest.
+    // default cycle. A shorter lease sends more heartbeats. 0: 10 s, or the longest with `minimal`.
     double lease;
     // This node has left the group for good, because another process has its name. The library
     // closes the connection, and calls no other callback of the group afterwards. End the program

@@ -234,7 +234,7 @@ enum actor_role { ACTOR_VOTER, ACTOR_OBSERVER, ACTOR_NO_MEMBER };
 // ACTOR_ESTATE if an earlier request is still pending.
 int actor_strict_create(struct actor_strict *strict, actor_answer_fn *on_answer, void *context);
 // Changes a node's role. The callback, which may be NULL, runs when the change is committed.
-// The result is ACTOR_DENIED if `node` is no member, and is not known to run a release after 0.2.0.
+// The result is ACTOR_DENIED if `node` is no member, and the leader has not heard from it.
 // It is ACTOR_BUSY, with the cause as a CBOR text, if most of the resulting voters do not respond,
 // and ACTOR_UNKNOWN if the leader has logged the change but could not commit it.
 // Returns ACTOR_EINVAL if the node is unknown, and ACTOR_ESTATE if too many requests are pending.

@@ -85,17 +85,6 @@ void actor_link_prove(struct actor_link *link)
     }
 }
 
-static bool has_role(void *context)
-{
-    const struct actor_link *link = context;
-    for (struct link_group *group = link->group_table.first; group != NULL; group = group->next) {
-        if (engine_steady_until_ns(actor_of(group)->engine) > clock_boottime_ns()) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void actor_link_test_login(struct actor_link *link)
 {
     if (link == NULL) {
@@ -105,7 +94,7 @@ void actor_link_test_login(struct actor_link *link)
     for (unsigned i = 0; link_is_open(link) && i < link->config.transport_count; i++) {
         const struct transport_slot *slot = &link->slots[i];
         if (slot->transport != NULL && slot->info != NULL && slot->info->plain != NULL) {
-            slot->info->plain->test_login(slot->transport, has_role, link);
+            slot->info->plain->test_login(slot->transport);
         }
     }
 }

@@ -119,9 +119,8 @@ static void review_safety(struct review *review, const struct voting_status *sta
     }
     if ((status->unsafe & UNSAFE_WITNESS) != 0) {
         report(review,
-               unsafe("witness-shared",
-                      "give all voters one broker and one login on it, of a kind "
-                      "that is tested as witness; with a voter of 0.4.0, then restart the agents"),
+               unsafe("witness-shared", "give all voters one broker and one login on it, of a kind "
+                                        "that is tested as witness"),
                "the witness serves two voters at once, so its vote does not count; a voter that "
                "restarts in a partition may still lead on it");
     }

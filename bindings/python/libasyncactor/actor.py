@@ -264,7 +264,6 @@ class Actor:
         """Returns whether this node holds the roles for at least that long. Call it before each protected action.
 
         With Role.STEADY it also asks for that role, as leadership() does, so that idle agents give way.
-        A node with `preempt` can take that role sooner, and waits for the action only inside a leadership() block.
         Always name the role: the default is Role.TURN, with one warning in the log.
         """
         if roles is _UNNAMED_TURN and not self._has_warned_of_role:

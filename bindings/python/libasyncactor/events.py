@@ -181,7 +181,7 @@ class SteadyEvent(Event):
     until: float
     term: int = 0
     epoch: int = 0  # a fencing token that grows with each steady leader
-    notice: float = 0.0  # with `hold`: how long before `until` the next renewal is overdue
+    notice: float = 0.0  # how long before `until` the next renewal is overdue
 
 
 @dataclasses.dataclass(frozen=True)
@@ -195,7 +195,7 @@ class UnsteadyEvent(Event):
 class SteadyPingEvent(Event):
     leader: str
     term: int = 0
-    epoch: int = 0  # 0: the leader runs release 0.2.0 or older
+    epoch: int = 0
 
 
 @dataclasses.dataclass(frozen=True)

@@ -23,7 +23,7 @@ class Leadership:
 
     The end of the role cancels an `async with` block; a `with` block has to watch for it. After a hand-over,
     preemption or disable(), the successor waits until the block has ended. Leaving the block does not give up the role.
-    A lost connection ends the term too, unless `hold` outlasts the outage. A program that is to lead again therefore
+    A lost connection ends the term too, unless the lease outlasts the outage. A program that is to lead again therefore
     repeats the block in a loop.
 
     The node hands the role over while it has no worker, until the next leadership(). That is when the last thread or

@@ -126,8 +126,10 @@ class Link:
             has_tcp = has_witness or not all(url.startswith((b"udp:", b"local:")) for url in self._urls)
             configure("actor_config", config, {"cycle": 5, "gap": 0.3 if has_tcp else 0.12})
             lib.actor_config_set_lease(config, lib.ACTOR_LEASE_SHORTEST)
-        elif self._profile == "metered" and self._uses_mqtt:
-            lib.actor_config_set_ask_after(config, 2**63 - 1)  # never
+        elif self._profile == "metered":
+            lib.actor_config_set_lease(config, lib.ACTOR_LEASE_LONGEST)
+            if self._uses_mqtt:
+                lib.actor_config_set_ask_after(config, 2**63 - 1)  # never
 
     def _refuse_inherited_mqtt(self) -> None:
         if _inherits_mqtt and self._uses_mqtt:

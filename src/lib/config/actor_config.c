@@ -2,6 +2,7 @@
 // Sets and validates a group's configuration, and computes the resulting time bounds.
 #include "actor_config.h"
 #include "asyncactor/presence.h"
+#include "base/util/lease_times.h"
 #include "value_json.h"
 
 #include <stdio.h>
@@ -231,6 +232,7 @@ int actor_config_set_lease(struct actor_config *config, int64_t lease_ns)
         return refuse_lease(config, __func__);
     }
     config->lease_ns = lease_ns;
+    config->is_lease_set = true;
     return config_error_clear(&config->errors, __func__);
 }
 
@@ -360,9 +362,19 @@ void actor_config_set_told(struct actor_config *config, actor_told_fn *on_told, 
     config->told_context = context;
 }
 
-static int64_t lease_of(const struct actor_config *config)
+int64_t config_requested_lease(const struct actor_config *config,
+                               const struct actor_link_config *link)
 {
-    int64_t lease_ns = params_lease_ns(&config->params, config->lease_ns);
+    if (config->is_lease_set) {
+        return config->lease_ns;
+    }
+    bool saves_traffic = link != NULL && (link->is_minimal || link->is_metered);
+    return saves_traffic ? ACTOR_LEASE_LONGEST : LEASE_DEFAULT_NS;
+}
+
+static int64_t lease_of(const struct actor_config *config, const struct actor_link_config *link)
+{
+    int64_t lease_ns = params_lease_ns(&config->params, config_requested_lease(config, link));
     return config->voters.count > 0 && lease_ns > VOTING_HOLD_NS ? VOTING_HOLD_NS : lease_ns;
 }
 
@@ -372,7 +384,8 @@ void actor_config_times(const struct actor_config *config, struct actor_times *t
         return;
     }
     const struct params *params = &config->params;
-    int64_t slack_ns = params_slack_ns(params), lease_ns = lease_of(config);
+    int64_t slack_ns = params_slack_ns(params), lease_ns = lease_of(config, NULL);
+    int64_t steady_ns = failover_bound_silent_ns(params, lease_ns, params->gap_ns);
     *times = (struct actor_times){
         .cycle_ns = params->cycle_ns,
         .gap_ns = params->gap_ns,
@@ -382,8 +395,8 @@ void actor_config_times(const struct actor_config *config, struct actor_times *t
         .drain_ns = config->drain_ns,
         .told_turn_ns = failover_bound_notified_turn_ns(params),
         .turn_ns = failover_bound_turn_ns(params, params->gap_ns),
-        .told_steady_ns = failover_bound_killed_ns(params, params->gap_ns),
-        .steady_ns = failover_bound_silent_ns(params, lease_ns, params->gap_ns),
+        .told_steady_ns = steady_ns,
+        .steady_ns = steady_ns,
         .turns_a_day = 86400e9 / (double)(params->cycle_ns - params->gap_ns),
     };
 }
@@ -394,7 +407,7 @@ int64_t actor_config_steady_time(const struct actor_config *config, enum actor_s
         return 0;
     }
     const struct params *params = &config->params;
-    int64_t lease_ns = lease_of(config);
+    int64_t lease_ns = lease_of(config, NULL);
     switch (which) {
     case ACTOR_TIME_LEASE:
         return lease_ns;
@@ -419,7 +432,7 @@ int64_t actor_config_leave_time(const struct actor_config *config,
     const struct link_kind kind = link_config_kind(link);
     const struct leave_times times = silence_leave_times(
         &kind, config->ask_after_ns, &config->params,
-        config->preference.never ? 0 : lease_of(config), MIN(members, ENGINE_NODES_MAX));
+        config->preference.never ? 0 : lease_of(config, link), MIN(members, ENGINE_NODES_MAX));
     switch (which) {
     case ACTOR_LEAVE_ASK_AFTER:
         return times.ask_after_ns;

@@ -16,6 +16,7 @@ struct actor_config {
     bool locked, enabled, raw, recorded;
     int64_t settle_ns; // how long membership must be stable; 0: derived from `params`
     int64_t lease_ns;  // a duration, or ACTOR_LEASE_LONGEST or ACTOR_LEASE_SHORTEST
+    bool is_lease_set; // otherwise config_requested_lease() gives the default
     struct preference preference;
     bool is_never_set; // otherwise a minimal link implies `never`
     bool is_confirmed;
@@ -34,5 +35,10 @@ struct actor_config {
     uint8_t value[VALUE_MAX_BYTES];
     struct config_errors errors;
 };
+
+// Returns the requested lease, or the default for the link, which may be NULL. params_lease_ns()
+// turns the result into a duration.
+int64_t config_requested_lease(const struct actor_config *config,
+                               const struct actor_link_config *link);
 
 #endif

@@ -170,7 +170,7 @@ static bool take_settings(struct transport_settings *to, char *url)
         }
         const char *text = strchr(at, '=') + 1;
         const struct url_span span = {text, (size_t)(at + len - text)};
-        if (member[0] != '\0' || span.len == 0 || !url_decode(member, size, span, URL_STRICT) ||
+        if (member[0] != '\0' || span.len == 0 || !url_decode(member, size, span) ||
             !text_is_plain(member, strlen(member))) {
             return false;
         }

@@ -83,10 +83,10 @@ static void log_first_wait(struct actor *actor)
         return;
     }
 
-    int64_t lease_ns = engine_lease_ns(actor->engine);
+    int64_t lease_ns = engine_awaited_lease_ns(actor->engine);
     link_log(actor->link, ACTOR_LOG_NOTICE,
              "%s: no steady leader has responded, but a silent one may still have its lease of %g "
-             "s; with `hold`, this node leads only when it has been connected for %g s",
+             "s; this node leads only when it has been connected for %g s",
              actor->group, (double)lease_ns / NS_PER_S,
              (double)(lease_ns + engine_params(actor->engine)->gap_ns) / NS_PER_S);
 }
@@ -487,6 +487,7 @@ static void step_once(struct actor *actor, const struct input *input,
     }
     driver_publish_roles(actor); // do this first: event callbacks may query the roles
     log_first_wait(actor);
+    role_requests_state_lease(actor);
     apply_effects(actor, input->now_ns);
 }
 
@@ -524,6 +525,17 @@ static void step_with(struct actor *actor, const struct input *input,
     }
 }
 
+// An acknowledgement covers all earlier packets, so the engine must first learn which were lost.
+static void deliver_loss(struct actor *actor, int64_t now_ns)
+{
+    int64_t lost_ns = actor->handle.lost_ns;
+    if (lost_ns > actor->engine_lost_ns) {
+        actor->engine_lost_ns = lost_ns;
+        step_with(actor, &(struct input){.type = INPUT_LOST, .now_ns = now_ns, .sent_ns = lost_ns},
+                  NULL);
+    }
+}
+
 // Passes the link's latest acknowledgement to the engine, with the time of its arrival, unless the
 // engine has already seen it (rule J3). Called before any other input. Older
 // acknowledgements are skipped, because the latest one covers them.
@@ -538,6 +550,7 @@ static void deliver_ack(struct actor *actor, int64_t now_ns)
         ack.sent_ns = group_shards_correct_ack(actor, ack.sent_ns);
         ack.now_ns = link->ack_received_ns < now_ns ? link->ack_received_ns : now_ns;
         actor->engine_acked_ns = ack.sent_ns;
+        deliver_loss(actor, ack.now_ns);
         step_with(actor, &ack, NULL);
     }
     if (actor->last_send_ns > actor->engine_acked_ns) {
@@ -672,8 +685,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         // On an encrypted link, replace a departed turn holder only when its turn would have ended
         // anyway: the report of its departure is not authenticated, and could be forged.
         .takeover = link->seal != NULL ? TAKEOVER_SLOT : config->takeover,
-        .steady_lease_ns = config->lease_ns,
-        .holds = actor_link_config_hold(&link->config),
+        .steady_lease_ns = config_requested_lease(config, &link->config),
         .has_roster = has_roster,
         .is_minimal = link->config.is_minimal,
         .settle_ns = config->settle_ns,

@@ -257,7 +257,6 @@ enum actor_log_level events_level(enum note note)
     case NOTE_VIEW_NO_CANDIDATE:
     case NOTE_SEND_ONLY:
     case NOTE_VIEW_MISSED:
-    case NOTE_OLD_RELEASE:
     case NOTE_PARAMS_LOCKED:
     case NOTE_NO_SUCCESSOR:
     case NOTE_OTHER_VOTERS:

@@ -241,8 +241,6 @@ static const struct {
     [NOTE_PARAMS_LOCKED] = {EXPLAIN_TURN, false,
                             "the group uses other parameters, and this node keeps its own (locked) "
                             "-> two nodes may lead"},
-    [NOTE_OLD_RELEASE] = {EXPLAIN_MEMBERS, true,
-                          "runs release 0.2.0 or older -> two nodes may lead at once"},
     [NOTE_VIEW_MISSED] = {EXPLAIN_INDEX, true,
                           "has the turn, but its member list does not arrive -> no index"},
     [NOTE_VIEW_TOO_LONG] = {EXPLAIN_INDEX, false,

@@ -202,6 +202,11 @@ static enum standing standing(const struct link_group *handle, const char *node)
     return engine_standing(((const struct actor *)handle)->engine, name_of(node));
 }
 
+static bool is_steady(const struct link_group *handle)
+{
+    return engine_steady_until_ns(((const struct actor *)handle)->engine) > clock_boottime_ns();
+}
+
 static bool may_hand_over(const struct link_group *handle)
 {
     const struct actor *actor = (const struct actor *)handle;
@@ -251,6 +256,7 @@ static const struct link_group_ops group_ops = {
     .deadline_ns = deadline_ns,
     .gap_ns = gap_ns,
     .standing = standing,
+    .is_steady = is_steady,
     .may_hand_over = may_hand_over,
     .step = step,
     .packet = receive_packet,

@@ -133,7 +133,8 @@ struct actor {
     // The send time of the latest acknowledged packet, as adjusted by send_window_correct() and
     // passed to the election engine (rule J3).
     int64_t engine_acked_ns;
-    int64_t last_send_ns; // when the last packet that needs an acknowledgement was sent
+    int64_t engine_lost_ns; // as last passed in INPUT_LOST
+    int64_t last_send_ns;   // when the last packet that needs an acknowledgement was sent
     // The send time of the latest acknowledged packet, exactly as the transport reported it.
     int64_t acknowledged_ns;
     // When this node last sent a beacon, and a claim or heartbeat for the steady role (`renewal`).

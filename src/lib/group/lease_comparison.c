@@ -6,20 +6,29 @@
 
 #include <stdlib.h>
 
+// Whether the leader and this node are hosts of one job.
+static bool shares_job(const struct actor *actor, const struct message *heartbeat)
+{
+    if (actor->requests.engine_use != ROLE_USE_REQUESTED || actor->voting != NULL) {
+        return false;
+    }
+    // A program with `rules` 4 has another default lease, which only its upgrade changes.
+    return heartbeat->lease.work &&
+           engine_rules_of(actor->engine, heartbeat->node) >= RULES_PATIENT;
+}
+
 void lease_comparison_heartbeat(struct actor *actor, const struct message *heartbeat)
 {
     struct lease_comparison *state = &actor->lease_comparison;
-    bool holds = actor_link_config_hold(&actor->link->config) && actor->voting == NULL;
-    if (!holds || state->has_warned ||
-        !name_equal(heartbeat->node, name_of(actor->steady_leader))) {
+    if (!name_equal(heartbeat->node, name_of(actor->steady_leader))) {
         return;
     }
 
     // A heartbeat rounds the lease up to milliseconds.
     int64_t own_ns = engine_lease_ns(actor->engine),
             leader_ns = heartbeat->lease.for_ms * NS_PER_MS;
-    if (llabs(leader_ns - own_ns) < NS_PER_MS) {
-        state->first_ns = 0;
+    if (!shares_job(actor, heartbeat) || llabs(leader_ns - own_ns) < NS_PER_MS) {
+        state->first_ns = state->leader_ns = 0;
         return;
     }
 
@@ -28,16 +37,29 @@ void lease_comparison_heartbeat(struct actor *actor, const struct message *heart
     int64_t now_ns = clock_boottime_ns();
     if (state->first_ns == 0 || now_ns - state->last_ns > leader_ns) {
         state->first_ns = now_ns;
+        state->leader_ns = 0;
     }
     state->last_ns = now_ns;
     if (now_ns - state->first_ns < own_ns + leader_ns) {
         return;
     }
 
+    state->leader_ns = leader_ns;
+
+    // An agent reports this in its verdict instead.
+    if (state->has_warned || actor->link->config.is_agent) {
+        return;
+    }
     state->has_warned = true;
     link_log(actor->link, ACTOR_LOG_WARNING,
-             "%s: the steady leader %s has a lease of %g s, and this node one of %g s; `hold` "
-             "works as promised only if all hosts have the same lease",
+             "%s: the steady leader %s has a lease of %g s, and this node one of %g s; a job can "
+             "then run twice, so give all hosts the same lease",
              actor->group, actor->steady_leader, (double)leader_ns / NS_PER_S,
              (double)own_ns / NS_PER_S);
+}
+
+int64_t lease_comparison_unequal_ns(const struct actor *actor)
+{
+    const struct lease_comparison *state = &actor->lease_comparison;
+    return clock_boottime_ns() - state->last_ns <= state->leader_ns ? state->leader_ns : 0;
 }

@@ -273,6 +273,18 @@ static struct link_limits limits_of(const struct actor *actor)
     };
 }
 
+// Reports a connection to the engine, and how long a leader may lead that does not respond to it.
+static void step_link_up(struct actor *actor, int64_t now_ns)
+{
+    driver_step(actor, &(struct input){
+                           .type = INPUT_LINK_UP, .now_ns = now_ns, .limits = limits_of(actor)});
+    int64_t lease_ns = peers_longest_lease_ns(&actor->link->peers, actor->group);
+    if (lease_ns > 0) {
+        driver_step(actor, &(struct input){
+                               .type = INPUT_STATED_LEASE, .now_ns = now_ns, .span_ns = lease_ns});
+    }
+}
+
 static bool has_begun(const struct actor *actor)
 {
     return actor->pending_count == 0 || actor->pending[0] != REQUEST_BEGIN;
@@ -296,9 +308,7 @@ static void join_again(struct actor *actor)
     if (connected != 0 && actor->link->state == LINK_UP) {
         actor->unjoined &= ~connected;
         sealed_link_changed(actor, true);
-        driver_step(actor, &(struct input){.type = INPUT_LINK_UP,
-                                           .now_ns = clock_boottime_ns(),
-                                           .limits = limits_of(actor)});
+        step_link_up(actor, clock_boottime_ns());
     }
 }
 
@@ -318,11 +328,7 @@ void receive_link_change(struct link_group *handle, bool up)
 {
     struct actor *actor = actor_of(handle);
     struct actor_link *link = actor->link;
-    struct input input = {.type = up ? INPUT_LINK_UP : INPUT_LINK_DOWN,
-                          .now_ns = clock_boottime_ns()};
-    if (up) {
-        input.limits = limits_of(actor);
-    }
+    int64_t now_ns = clock_boottime_ns();
     if (!has_begun(actor)) {
         return; // the group has not started yet; step_first() will report the link's state
     }
@@ -337,7 +343,7 @@ void receive_link_change(struct link_group *handle, bool up)
             actor->steady_leader[0] = '\0'; // this node's own role may outlast the disconnection
         }
         explain_record_link_down(&actor->explain, explain_now(), link->down_reason);
-        driver_step(actor, &input);
+        driver_step(actor, &(struct input){.type = INPUT_LINK_DOWN, .now_ns = now_ns});
     }
     bool was_busy = link_begin_callback(link);
     events_emit_link(&actor->listener, up, link->config.transports[0].url.text, link->down_reason);
@@ -346,7 +352,7 @@ void receive_link_change(struct link_group *handle, bool up)
         actor->election_ops->link_changed(actor->election_context, up);
     }
     if (up) {
-        driver_step(actor, &input);
+        step_link_up(actor, now_ns);
     }
 }
 

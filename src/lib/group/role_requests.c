@@ -11,9 +11,15 @@ void role_requests_init(struct role_requests *requests, const struct actor_confi
                         const struct actor_link_config *link)
 {
     requests->use = requests->engine_use = ROLE_USE_ORDINARY;
+    // A program that only watches must not take the role from a job. An agent decides for itself.
+    if (!link->is_agent && config->preference.prefer == 0 && !config->preference.preempt) {
+        requests->use = ROLE_USE_IDLE;
+    }
     requests->preference = config->preference;
-    requests->awaits_request = link->is_minimal && !config->is_never_set;
+    requests->leads_on_request = link->is_minimal && !config->is_never_set;
+    requests->awaits_request = requests->leads_on_request;
     requests->is_non_voter = actor_config_non_voter(config, link) != NULL;
+    requests->has_broker = link_config_kind(link).has_broker;
     // A lease in seconds shows that the program means to lead; a profile selects only a limit.
     if (config->lease_ns > 0 && !link->is_agent) {
         requests->started_ns = clock_boottime_ns();
@@ -64,6 +70,12 @@ void role_requests_add(struct actor *actor, unsigned roles, int64_t for_ns)
         atomic_store(&actor->link->becomes_urgent, true);
         uv_async_send(&actor->link->wakeup);
     }
+}
+
+void role_requests_withdraw(struct role_requests *requests)
+{
+    atomic_fetch_and(&requests->asked, ~(unsigned)ACTOR_ROLE_STEADY);
+    requests->reviewed &= ~(unsigned)ACTOR_ROLE_STEADY;
 }
 
 static void warn_of_obstacles(struct actor *actor)
@@ -161,16 +173,57 @@ static bool wants_to_lead(const struct actor *actor)
     return obstacle_to(actor, ACTOR_ROLE_STEADY) == NULL;
 }
 
+// A leader that is cut off from its broker stops when its lease or its keepalive ends (rule J3).
+static int64_t stated_lease_ns(const struct actor *actor)
+{
+    if (actor->requests.engine_use != ROLE_USE_REQUESTED || actor->voting != NULL) {
+        return 0;
+    }
+    if (!actor->requests.has_broker) {
+        return 0;
+    }
+    int64_t lease_ns = engine_lease_ns(actor->engine);
+    int64_t keepalive_ns = link_keepalive_ns(actor->link);
+    return keepalive_ns > 0 && keepalive_ns < lease_ns ? keepalive_ns : lease_ns;
+}
+
+void role_requests_state_lease(struct actor *actor)
+{
+    uint32_t lease_ms = (uint32_t)((stated_lease_ns(actor) + NS_PER_MS - 1) / NS_PER_MS);
+    if (lease_ms != actor->handle.stated_lease_ms) {
+        actor->handle.stated_lease_ms = lease_ms;
+        announce_soon(actor->link);
+    }
+}
+
+static enum role_use use_of(const struct actor *actor)
+{
+    const struct role_requests *requests = &actor->requests;
+    if (wants_to_lead(actor)) {
+        return ROLE_USE_REQUESTED;
+    }
+    // A node that is no candidate has nothing to give up, and saves the packet that would say so.
+    bool is_candidate = !requests->awaits_request && actor->election_ops == NULL &&
+                        obstacle_to(actor, ACTOR_ROLE_STEADY) == NULL;
+    if (requests->use == ROLE_USE_IDLE && !is_candidate) {
+        return ROLE_USE_ORDINARY;
+    }
+    return requests->use;
+}
+
 bool role_requests_take_input(struct actor *actor, int64_t now_ns, struct input *input)
 {
     struct role_requests *requests = &actor->requests;
-    enum role_use use = wants_to_lead(actor) ? ROLE_USE_REQUESTED : requests->use;
-    if (use == ROLE_USE_REQUESTED && requests->awaits_request) {
-        requests->awaits_request = false;
+    bool awaits_request = requests->leads_on_request && !wants_to_lead(actor);
+    if (awaits_request != requests->awaits_request) {
+        requests->awaits_request = awaits_request;
         *input = (struct input){
             .type = INPUT_PREFERENCE, .now_ns = now_ns, .preference = requests->preference};
+        input->preference.never |= awaits_request;
         return true;
     }
+
+    enum role_use use = use_of(actor);
     if (use == requests->engine_use) {
         return false;
     }

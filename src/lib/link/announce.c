@@ -74,6 +74,32 @@ static json_t *groups_of(const struct actor_link *link)
     return list;
 }
 
+// Returns the leases in the order of groups_of(), without trailing zeros, or NULL if there is none.
+static json_t *leases_of(const struct actor_link *link)
+{
+    json_t *list = NULL;
+    size_t position = 0;
+    for (const struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        if (handle->is_name_taken) {
+            continue;
+        }
+        position++;
+        if (handle->stated_lease_ms == 0) {
+            continue;
+        }
+
+        if (list == NULL) {
+            list = json_array();
+        }
+        for (size_t i = json_array_size(list) + 1; i < position; i++) {
+            json_array_append_new(list, json_integer(0));
+        }
+        json_array_append_new(list, json_integer(handle->stated_lease_ms));
+    }
+    return list;
+}
+
 bool announce_shares_group(const struct actor_link *link, const json_t *about)
 {
     const json_t *group;
@@ -105,7 +131,7 @@ void announce_node(struct actor_link *link)
 {
     link->announcer.is_pending = false;
     if (link_is_open(link)) {
-        int error = peers_announce(&link->peers, link->nonce, groups_of(link));
+        int error = peers_announce(&link->peers, link->nonce, groups_of(link), leases_of(link));
         if (!link->announcer.has_failed) {
             log_unannounced(link, error);
         }

@@ -51,6 +51,7 @@ struct link_group_ops {
     void (*announce)(struct link_group *handle, const char *about);
     // Returns what the group knows of a node that has, or had, a presence record.
     enum standing (*standing)(const struct link_group *handle, const char *node);
+    bool (*is_steady)(const struct link_group *handle); // whether this node is the steady leader
     // Reports that another node's metadata has changed.
     void (*peer_changed)(struct link_group *handle, const char *node);
     // Reports that the transport has gone up or down.

@@ -23,8 +23,10 @@ struct link_group {
     int64_t due_ns;
     uint32_t heap_position;
     bool has_requests, is_awaiting;
-    bool is_name_taken; // set by the actor; this node's record then omits the group
-    int64_t awaits_ns;  // the send time of the packet whose acknowledgement the group waits for
+    bool is_name_taken;       // set by the actor; this node's record then omits the group
+    uint32_t stated_lease_ms; // set by the actor, for this node's record (rule L1); 0: none
+    int64_t lost_ns;   // the send time of the last lease message that may have got no echo, or 0
+    int64_t awaits_ns; // the send time of the packet whose acknowledgement the group waits for
     TAILQ_ENTRY(link_group) requesting, awaiting;
 };
 TAILQ_HEAD(link_group_list, link_group);

@@ -235,6 +235,10 @@ static void on_transport_changed(void *host, const struct transport_slot *slot)
     }
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
+        // Its acknowledgements cover no packet from before its connection (rule L3).
+        if (slot->is_up) {
+            handle->lost_ns = clock_boottime_ns() - 1;
+        }
         handle->ops->transport_changed(handle, slot);
         update_deadline(link, handle);
     }
@@ -370,6 +374,31 @@ static void on_asked(void *host, const char *name)
 static const struct transport_record_ops record_ops = {
     .asked = on_asked, .retained = stale_records_add, .own = namesake_record};
 
+// The group reads this before its next acknowledgement.
+static void on_lost(void *context, const char *channel, int64_t sent_ns)
+{
+    struct actor_link *link = context;
+    struct link_group *handle = group_table_find(&link->group_table, channel);
+    // Only the group's second channel carries leases.
+    if (handle != NULL && strcmp(channel, handle->group) != 0) {
+        handle->lost_ns = MAX(handle->lost_ns, sent_ns);
+    }
+}
+
+static bool on_has_role(void *context)
+{
+    const struct actor_link *link = context;
+    for (const struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        if (handle->ops->is_steady(handle)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const struct transport_lease_ops lease_ops = {.lost = on_lost, .has_role = on_has_role};
+
 static void on_farewell(void *host, const char *name, uint64_t incarnation)
 {
     struct actor_link *link = host;
@@ -442,20 +471,6 @@ static void on_addresses_changed(void *context)
     link_retry(link, link->peers.serial != serial);
 }
 
-// A Serf agent that has restarted lists no other member until it has joined them again, so a
-// missing tag does not show that a leader has lost its connection (rule L6).
-static enum input_type presence_input(const struct actor_link *link,
-                                      const struct peers_presence *presence)
-{
-    if (presence->here) {
-        return INPUT_PEER_PRESENT;
-    }
-    if (presence->is_closed) {
-        return INPUT_PEER_MISSING;
-    }
-    return presence->is_inferred && link->ops->ghosts ? INPUT_PEER_MISSING : INPUT_PEER_GONE;
-}
-
 static void notify_group(struct actor_link *link, struct link_group *handle,
                          const struct peers_presence *presence)
 {
@@ -470,7 +485,7 @@ static void notify_group(struct actor_link *link, struct link_group *handle,
                              .keepalive = {name_of(presence->name), keepalive_s}});
     }
     step(link, handle,
-         &(struct input){.type = presence_input(link, presence),
+         &(struct input){.type = presence->here ? INPUT_PEER_PRESENT : INPUT_PEER_GONE,
                          .now_ns = clock_boottime_ns(),
                          .peer = {name_of(presence->name), presence->incarnation}});
 }
@@ -609,8 +624,12 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
     link->peers.ignores_presence = link->ops->ghosts || link->peers.is_sealed;
     link->announces_in_packets = link->ops->announce == NULL || link->peers.is_sealed;
     link->peers.needs_confirmation = link->ops->lingers;
-    return link->bond != NULL ? open_bond(link, error_text, error_size)
-                              : open_single(link, &common, error_text, error_size);
+    int error = link->bond != NULL ? open_bond(link, error_text, error_size)
+                                   : open_single(link, &common, error_text, error_size);
+    for (unsigned i = 0; error == ACTOR_OK && i < config->transport_count; i++) {
+        transport_watch_leases(link->slots[i].ops, link->slots[i].transport, &lease_ops, link);
+    }
+    return error;
 }
 
 static void close_loop(struct actor_link *link)

@@ -3,13 +3,13 @@
 #include "peers.h"
 #include "core/base/message.h"
 #include "core/lease/silence_times.h"
-#include "transports/transports.h"
 
 #include <errno.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 // The maximum number of nodes in each table, so that other nodes cannot exhaust the memory.
 enum { PEERS_MAX = 4096 };
@@ -23,7 +23,6 @@ enum { PEERS_MAX = 4096 };
 //                (the node may be gone), or FROM_PACKET (the node announced itself in a packet)
 //   duplicate    another process with this name was reported, and never reported as gone
 //   confirmed    the announcement is trusted to show that the node is present (H1)
-//   closed       only the node's connection was reported as closed, so its lease may go on (L6)
 //   expired      this process has left all groups here, while its announcement stayed
 #define TEXT_KEY "text"
 #define INCARNATION_KEY "incarnation"
@@ -32,8 +31,8 @@ enum { PEERS_MAX = 4096 };
 #define LINK_KEY "link"
 #define DUPLICATE_KEY "duplicate"
 #define CONFIRMED_KEY "confirmed"
-#define CLOSED_KEY "closed"
 #define EXPIRED_KEY "expired"
+#define LEASES_KEY "leases" // in an announcement: milliseconds for each of its groups
 #define SERIAL_KEY "serial" // sequence number of an encrypted announcement, for ordering
 #define STALE_KEY "stale"   // true if the node has restarted since its encrypted announcement
 #define GROUPS_KEY "groups" // the node's groups, if the transport reports presence per group
@@ -79,16 +78,16 @@ static json_t *own_keepalive(const struct actor_link_config *config)
 }
 
 // The most important fields come first in the JSON, because a transport may omit the last ones.
-int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups)
+int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups, json_t *leases)
 {
     char ip[INET6_ADDRSTRLEN];
     const char *uuid = peers->config->uuid[0] != '\0' ? peers->config->uuid : NULL;
     json_t *about =
-        json_pack("{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o, s:o, s:s}", "incarnation",
+        json_pack("{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o*, s:o, s:o, s:s}", "incarnation",
                   (json_int_t)incarnation, "groups", groups, "ip", find_local_address(peers, ip),
                   "uuid", uuid, "agent", peers->config->is_agent ? json_true() : NULL, "keepalive",
-                  own_keepalive(peers->config), "tags", tags_of(peers->config), "addresses",
-                  local_address_list(), "version", PACKAGE_VERSION);
+                  own_keepalive(peers->config), "leases", leases, "tags", tags_of(peers->config),
+                  "addresses", local_address_list(), "version", PACKAGE_VERSION);
     char *text = about != NULL ? json_dumps(about, JSON_COMPACT) : NULL;
     json_decref(about);
     bool same = text != NULL && peers->announced != NULL && strcmp(text, peers->announced) == 0;
@@ -107,6 +106,7 @@ char *peers_fit_announcement(const struct peers *peers, size_t max)
     static const char *const optional[] = {"version", "groups", "addresses", "tags"};
     json_t *about = json_loads(peers->announced, 0, NULL);
     json_object_set_new(about, SERIAL_KEY, json_integer((json_int_t)peers->serial));
+    json_object_del(about, LEASES_KEY); // only a broker's record outlasts a node's connection
     if (json_array_size(json_object_get(about, "groups")) > GROUPS_LISTED_MAX) {
         json_object_del(about, "groups");
     }
@@ -238,17 +238,12 @@ static bool is_kept(const struct peers *peers, const json_t *known)
     return peers->is_checked && known != NULL && link >= 0 && link != (json_int_t)peers->downs;
 }
 
-static void remove_peer(struct peers *peers, const char *name, bool is_closed)
+static void remove_peer(struct peers *peers, const char *name)
 {
     const json_t *known = json_object_get(peers->known, name);
     // The node may have restarted since a kept entry was stored.
     uint64_t incarnation = is_kept(peers, known) ? 0 : incarnation_of(known);
-    json_int_t link = json_integer_value(json_object_get(known, LINK_KEY));
-    bool is_inferred = known != NULL && link >= 0 && link != (json_int_t)peers->downs;
-    notify(peers, (struct peers_presence){.name = name,
-                                          .incarnation = incarnation,
-                                          .is_inferred = is_inferred,
-                                          .is_closed = is_closed});
+    notify(peers, (struct peers_presence){.name = name, .incarnation = incarnation});
     json_object_del(peers->known, name); // delete last: notify() may still read the entry
 }
 
@@ -292,8 +287,7 @@ void peers_remove_unreported(struct peers *peers)
     forget_unwatched(peers);
     while ((unreported = find_unreported(peers)) != NULL) {
         snprintf(name, sizeof name, "%s", unreported); // copy: remove_peer() frees the key
-        const json_t *known = json_object_get(peers->known, name);
-        remove_peer(peers, name, json_is_true(json_object_get(known, CLOSED_KEY)));
+        remove_peer(peers, name);
     }
 }
 
@@ -306,7 +300,7 @@ static void on_report_timeout(uv_timer_t *timer)
 // Removes a node that the transport has reported as gone (rule H1). If two processes have
 // used the name, the report may concern either. The removal then waits for a timeout, so that the
 // surviving process can announce itself again.
-static void remove_or_doubt(struct peers *peers, const char *name, bool is_closed)
+static void remove_or_doubt(struct peers *peers, const char *name)
 {
     json_t *known = json_object_get(peers->known, name);
     json_object_del(peers->asked, name);
@@ -314,13 +308,12 @@ static void remove_or_doubt(struct peers *peers, const char *name, bool is_close
     bool is_repeated = known != NULL && strcmp(name, peers->doubted) == 0;
     bool is_ambiguous = is_repeated || json_is_true(json_object_get(known, DUPLICATE_KEY));
     if (!is_ambiguous || is_kept(peers, known)) {
-        remove_peer(peers, name, is_closed);
+        remove_peer(peers, name);
         return;
     }
 
     snprintf(peers->doubted, sizeof peers->doubted, "%s", name);
     json_object_set_new(known, LINK_KEY, json_integer(IN_DOUBT));
-    json_object_set_new(known, CLOSED_KEY, json_boolean(is_closed));
     if (!uv_is_active((uv_handle_t *)&peers->timer)) {
         uv_timer_start(&peers->timer, on_report_timeout, REPORT_TIMEOUT_MS, 0);
     } else if (uv_timer_get_due_in(&peers->timer) < REPORT_TIMEOUT_MIN_MS) {
@@ -539,8 +532,7 @@ void peers_on_report(struct peers *peers, const char *group,
     if (group != NULL) {
         on_group_report(peers, group, peer);
     } else if (!peer->here) {
-        bool is_closed = peer->about != NULL && strcmp(peer->about, TRANSPORT_CLOSED) == 0;
-        remove_or_doubt(peers, peer->name, is_closed);
+        remove_or_doubt(peers, peer->name);
     } else if (peer->about != NULL) {
         store_and_notify(peers, peer->name, peer->about);
     }
@@ -613,6 +605,42 @@ uint32_t peers_count(const struct peers *peers, const char *group)
         count += link == (json_int_t)peers->downs && may_list_group(known, quoted);
     }
     return count;
+}
+
+static int64_t stated_lease_ms(const json_t *about, const char *group)
+{
+    size_t index;
+    const json_t *name;
+    json_array_foreach(json_object_get(about, "groups"), index, name)
+    {
+        if (json_is_string(name) && strcmp(json_string_value(name), group) == 0) {
+            return json_integer_value(json_array_get(json_object_get(about, LEASES_KEY), index));
+        }
+    }
+    return 0;
+}
+
+// The records of an encrypted group count too: a forged one can only lengthen a wait.
+int64_t peers_longest_lease_ns(const struct peers *peers, const char *group)
+{
+    const char *name;
+    json_t *known;
+    int64_t longest_ms = 0;
+    json_object_foreach(peers->known, name, known)
+    {
+        json_int_t link = json_integer_value(json_object_get(known, LINK_KEY));
+        const char *text = json_string_value(json_object_get(known, TEXT_KEY));
+        if (link != (json_int_t)peers->downs || text == NULL) {
+            continue;
+        }
+        // Most announcements of a large group state no lease, and need not be parsed.
+        if (strstr(text, "\"" LEASES_KEY "\"") != NULL) {
+            json_t *about = parse(text);
+            longest_ms = MAX(longest_ms, stated_lease_ms(about, group));
+            json_decref(about);
+        }
+    }
+    return MIN(longest_ms, LEASE_MAX_MS) * NS_PER_MS;
 }
 
 bool peers_has_metadata(const struct peers *peers, const char *node)

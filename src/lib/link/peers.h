@@ -18,8 +18,6 @@ struct peers_presence {
     const char *name;
     uint64_t incarnation; // 0: unknown
     bool here;
-    bool is_inferred;  // the node is gone only in that the transport has not reported it again
-    bool is_closed;    // the node is gone, but has `hold`, so its lease may go on (rule L6)
     const char *group; // the group to notify; NULL: the groups listed in `about`
     // The node's metadata, which lists its groups; NULL: notify all groups.
     const struct json_t *about;
@@ -75,8 +73,10 @@ void peers_open(struct peers *peers, uv_loop_t *loop, const struct actor_link_co
 void peers_close(struct peers *peers);
 
 // Announces this node's metadata through ops->announce(), unless the metadata is unchanged. Takes
-// ownership of `groups`, an array of group names. Returns 0 or a negative errno.
-int peers_announce(struct peers *peers, uint64_t incarnation, struct json_t *groups);
+// ownership of `groups`, an array of group names, and of `leases`, which is NULL or has this node's
+// leases in that order. Returns 0 or a negative errno.
+int peers_announce(struct peers *peers, uint64_t incarnation, struct json_t *groups,
+                   struct json_t *leases);
 
 // Returns this node's metadata for an encrypted packet, without the least important fields if the
 // text would exceed `max` bytes. The caller frees the result, which is NULL if memory runs out.
@@ -117,6 +117,10 @@ void peers_list(const struct peers *peers, const char *group, actor_member_fn *t
 // Estimates how many members of a group the transport has reported since the link was last down,
 // including those that have sent no packet yet (rule M5).
 uint32_t peers_count(const struct peers *peers, const char *group);
+
+// Returns the longest lease in the group that the transport's announcements have stated since the
+// link was last down, or 0 (rule L1).
+int64_t peers_longest_lease_ns(const struct peers *peers, const char *group);
 
 // Call when the link comes up. Gives the transport time to report all present nodes, and then calls
 // presence_complete().

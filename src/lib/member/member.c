@@ -151,7 +151,9 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
         actor_link_config_set_alive_within(node, nanoseconds(known.alive_within));
         actor_config_set_confirmed(config, known.join != NULL || known.leave != NULL);
         actor_config_set_leave_after(config, nanoseconds(known.leave_after));
-        set_lease(config, known.lease);
+        if (known.lease != 0) {
+            set_lease(config, known.lease);
+        }
         if (known.cycle != 0) {
             set_cycle(config, known.cycle);
         }

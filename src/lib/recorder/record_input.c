@@ -12,6 +12,7 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
                        .numbers = {"lease_ns", "packet_max", "view_max", "crowd"}},
     [INPUT_LINK_DOWN] = {.input = "link-down"},
     [INPUT_ACK] = {.input = "proof", .numbers = {"sent_ns"}},
+    [INPUT_LOST] = {.input = "lost", .numbers = {"sent_ns"}},
     [INPUT_VALUE] = {.input = "value", .bytes = "value"},
     [INPUT_ENABLE] = {.input = "enable"},
     [INPUT_DISABLE] = {.input = "disable"},
@@ -22,10 +23,6 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
                          .numbers = {"incarnation"},
                          .bytes = "node",
                          .is_name = true},
-    [INPUT_PEER_MISSING] = {.input = "missing",
-                            .numbers = {"incarnation"},
-                            .bytes = "node",
-                            .is_name = true},
     [INPUT_PEER_PRESENT] = {.input = "here",
                             .numbers = {"incarnation"},
                             .bytes = "node",
@@ -39,6 +36,7 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_AWAY] = {.input = "away", .numbers = {"span_ns"}},
     [INPUT_DRAINED] = {.input = "drained"},
     [INPUT_OVERRUN] = {.input = "overrun"},
+    [INPUT_STATED_LEASE] = {.input = "stated-lease", .numbers = {"span_ns"}},
     [INPUT_SHARDS] = {.input = "shards", .numbers = {"layout", "count", "has_program", "retains"}},
     [INPUT_SHARD_RELEASE] = {.input = "shard-release", .numbers = {"shard"}},
     [INPUT_SHARDS_SENT] = {.input = "shards-sent", .numbers = {"sent_ns"}},
@@ -129,6 +127,7 @@ struct record_input record_input_from(const struct input *input,
         break;
     case INPUT_SHARDS_SENT:
     case INPUT_ACK:
+    case INPUT_LOST:
     case INPUT_WITNESS_ANSWER:
         recorded.numbers[0] = input->sent_ns;
         break;
@@ -140,7 +139,6 @@ struct record_input record_input_from(const struct input *input,
         store_params(&recorded, input->params);
         break;
     case INPUT_PEER_GONE:
-    case INPUT_PEER_MISSING:
     case INPUT_PEER_PRESENT:
         store_peer(&recorded, input->peer.name, (int64_t)input->peer.incarnation);
         break;
@@ -156,6 +154,7 @@ struct record_input record_input_from(const struct input *input,
         store_preference(&recorded, input->preference);
         break;
     case INPUT_AWAY: // `span_ns` shares its place with `number`
+    case INPUT_STATED_LEASE:
     case INPUT_SHARD_RELEASE:
     case INPUT_GROUPS:
     case INPUT_CLOCK:
@@ -294,6 +293,7 @@ const char *record_input_restore(const struct record_input *recorded,
         return read_number(recorded, 0, SHARDS_MAX - 1, input);
     case INPUT_SHARDS_SENT:
     case INPUT_ACK:
+    case INPUT_LOST:
     case INPUT_WITNESS_ANSWER:
         input->sent_ns = recorded->numbers[0];
         break;
@@ -302,7 +302,6 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_PARAMS:
         return read_params(recorded, buffer, input);
     case INPUT_PEER_GONE:
-    case INPUT_PEER_MISSING:
     case INPUT_PEER_PRESENT:
         input->peer.incarnation = (uint64_t)recorded->numbers[0];
         return read_name(recorded, &input->peer.name);
@@ -318,6 +317,8 @@ const char *record_input_restore(const struct record_input *recorded,
                    : "the absence must be 0 to 604800 s";
     case INPUT_HAND_OVER_STEADY:
         return recorded->len > 0 ? read_name(recorded, &input->name) : NULL;
+    case INPUT_STATED_LEASE:
+        return read_number(recorded, 0, LEASE_MAX_MS * NS_PER_MS, input);
     case INPUT_GROUPS:
         return read_number(recorded, 0, UINT32_MAX, input);
     case INPUT_CLOCK:

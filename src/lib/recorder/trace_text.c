@@ -170,7 +170,6 @@ static void put_message(struct out *out, const struct message *m)
         put_format(out, " %" PRId64, m->params.version);
     }
     if (m->type == MESSAGE_VERS) {
-        put(out, m->resigns ? " resigns" : "");
         put_preference(out, &m->preference);
         put_number(out, " away", m->away_s);
     }
