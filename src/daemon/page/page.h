@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The status page (page.html), which the script `embed` compiles into the programs. Agents serve
-// it, and actor-sim embeds a simulation run in it.
+// The status page (page.html and the files that it includes), which the script `embed` compiles
+// into the programs. Agents serve it, and actor-sim embeds a simulation run in it.
 #ifndef DAEMON_PAGE_PAGE_H
 #define DAEMON_PAGE_PAGE_H
 
