@@ -246,7 +246,7 @@ static json_t *describe_uses(const struct agent_group *group, bool has_service)
     bool has_leader = !group->drained && agent_group_steady_leader(group) != NULL;
     return json_pack("{s:b, s:b, s:b}", "turn", !has_service || has_hook(settings, ACTOR_EVENT_TAG),
                      "index", !has_service || has_hook(settings, ACTOR_EVENT_SETTLED), "steady",
-                     has_service || has_leader || !settings->never_leads);
+                     has_service || has_leader || !agent_group_has_never(group));
 }
 
 json_t *api_state_json(const struct api_state *state, const struct agent_group *group)
@@ -283,6 +283,7 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
     json_object_set_new(object, "stations", register_count_stations(group));
     json_object_set_new(object, "names", register_counts_json(group));
     json_object_set_new(object, "outdated", json_string(register_doubt(group)));
+    json_object_set_new(object, "unconfirmed", register_unconfirmed_json(group));
     json_object_set_new(object, "places", list_ranks(state));
     json_object_set_new(object, "strict", api_state_strict_json(group));
     json_object_set_new(object, "voting", describe_voting(group));

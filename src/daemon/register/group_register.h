@@ -22,8 +22,6 @@
 #include <jansson.h>
 #include <uv.h>
 
-enum { OLD_AGENTS_MAX = 32 };
-
 struct group_register {
     struct agent_group *group;
     struct actor_link *link; // of the topics
@@ -65,11 +63,6 @@ struct group_register {
         int64_t unseen_ms; // an expected name without a row is unseen since then; 0: not yet
         bool is_from_copy; // the files may be a backup, and this agent has not caught up yet
     } hearing;
-
-    struct {
-        int count;
-        uint64_t keys[OLD_AGENTS_MAX];
-    } old_agents; // those that the log has named
 
     struct mute_exchange mutes;
     struct mute_file mute_file;
@@ -121,14 +114,6 @@ void member_driver_forget(struct group_register *self, const char *name); // on 
 void member_driver_set_silent(struct group_register *self, const char *name, bool is_silent);
 void member_driver_stop(struct group_register *self);
 int64_t member_driver_run(struct group_register *self); // returns when to call it again
-
-// --- old_agents.c ---
-
-// These log a warning, once for each name, if the node is an agent of release 0.7.0 or older.
-void old_agents_check_announcement(struct group_register *self, const char *name,
-                                   const json_t *about);
-void old_agents_check_message(struct group_register *self, const char *sender,
-                              const uint8_t *message, size_t len);
 
 // --- mute_driver.c ---
 

@@ -6,9 +6,15 @@
 #include "register_query.h"
 
 #include <jansson.h>
+#include <string.h>
 #include <sys/param.h>
 
-enum { RECORD_FORMAT = 1, UNSEEN_AFTER_S = 300, CATCH_UP_GAPS = 4 };
+enum { RECORD_FORMAT = 1, UNSEEN_AFTER_S = 300, CATCH_UP_GAPS = 4, LATE_BEACON_GAPS = 4 };
+
+static bool is_stall(const struct agent_group *group, int64_t pause_ns)
+{
+    return pause_ns > REGISTER_STALL_GAPS * group->state.gap_ns;
+}
 
 const char *register_blindness(const struct agent_group *group)
 {
@@ -55,6 +61,89 @@ const char *register_doubt(const struct agent_group *group)
     return blindness;
 }
 
+// Rule R1 keeps such a member online through its grace period. A member whose presence record the
+// engine believes need not be heard, since in a large group its next turn may be minutes away.
+static bool is_presumed_online(const struct register_entry *entry)
+{
+    if (entry->row.state != NAME_ONLINE || !entry->member.is_unheard) {
+        return false;
+    }
+    return !entry->observed.is_present || entry->member.is_in_doubt;
+}
+
+// Only the publisher changes the stations' rows, and a new one pauses before it does.
+static bool awaits_publisher(const struct group_register *self)
+{
+    const struct station_publisher *stations = &self->stations;
+    if (!self->has_stations) {
+        return false;
+    }
+    if (stations->publishes) {
+        return clock_boottime_ns() < stations->takeover_ns + stations->gap_ns;
+    }
+    return stations->followed_ns < self->hearing.began_ns;
+}
+
+static void note_reception(void *newest_ns, const struct actor_transport_state *state)
+{
+    *(int64_t *)newest_ns = MAX(*(int64_t *)newest_ns, state->received_ns);
+}
+
+static void note_sender(void *has_sender, const struct actor_other *other)
+{
+    if (!other->is_unready && other->back_by_ns == 0) {
+        *(bool *)has_sender = true;
+    }
+}
+
+// A server that hangs keeps the link up until the keepalive ends, which can take minutes. While any
+// member is ready, each slot brings a beacon, or the acknowledgement of this agent's own.
+static bool is_server_silent(const struct agent_group *group)
+{
+    int64_t newest_ns = actor_link_proven(group->agent->link);
+    if (newest_ns == 0 || group->settings->is_strict) {
+        return false;
+    }
+    actor_link_transports(group->agent->link, note_reception, &newest_ns);
+    int64_t slot_ns = group->state.cycle_ns + LATE_BEACON_GAPS * group->state.gap_ns;
+    if (clock_boottime_ns() - MAX(newest_ns, group->names->hearing.began_ns) < slot_ns) {
+        return false;
+    }
+
+    char value[sizeof "null"];
+    bool is_null = actor_value(group->actor, value, sizeof value) > 0 && strcmp(value, "null") == 0;
+    bool has_sender = group->disable_reasons == 0 && !is_null;
+    actor_others(group->actor, note_sender, &has_sender);
+    return has_sender;
+}
+
+json_t *register_unconfirmed_json(const struct agent_group *group)
+{
+    if (register_doubt(group) != NULL) {
+        return NULL;
+    }
+
+    // After a stall, a request may be handled before hearing_update() has noticed the stall.
+    const int64_t pause_ns = clock_boottime_ns() - group->names->hearing.checked_ns;
+    if (is_stall(group, pause_ns) || !register_is_caught_up(group) ||
+        awaits_publisher(group->names)) {
+        return json_string("this agent is catching up after its start or an interruption");
+    }
+    if (is_server_silent(group)) {
+        return json_string("this agent has received nothing for more than a cycle, although its "
+                           "link is still up");
+    }
+
+    FOR_ENTRIES (entry, &group->names->members.names) {
+        if (is_presumed_online(entry)) {
+            return json_sprintf("the member %s has not been heard since this agent's start or "
+                                "its last interruption",
+                                entry->name);
+        }
+    }
+    return NULL;
+}
+
 // The time is stored, so that a restart does not end the alarm about an unseen name.
 static void set_unseen(struct group_register *self, int64_t since_ms)
 {
@@ -74,8 +163,7 @@ void hearing_update(struct group_register *self)
         self->hearing.began_ns = 0;
         return;
     }
-    bool was_stalled = pause_ns > REGISTER_STALL_GAPS * self->group->state.gap_ns;
-    if (self->hearing.began_ns == 0 || was_stalled) {
+    if (self->hearing.began_ns == 0 || is_stall(self->group, pause_ns)) {
         self->hearing.began_ns = now.ns;
         return;
     }

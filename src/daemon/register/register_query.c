@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-// The member is absent in the usual case, as for the clients of earlier releases.
+// Returns NULL for 0, so that the JSON member is absent in the usual case.
 static json_t *muted_json(uint32_t excused)
 {
     return excused > 0 ? json_integer(excused) : NULL;

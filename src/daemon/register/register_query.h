@@ -86,6 +86,10 @@ const char *register_doubt(const struct agent_group *group);
 // Whether this agent hears, and has had the time to learn what it missed before.
 bool register_is_caught_up(const struct agent_group *group);
 
+// Returns a sentence that says why this agent, although it hears again, may still count dead names
+// as online. Returns NULL if it has confirmed its members, or while register_doubt() has a reason.
+struct json_t *register_unconfirmed_json(const struct agent_group *group);
+
 // Whether the engine's join of this member, which the register has yet to get, only shows who was
 // there before this agent started.
 bool register_is_initial(const struct agent_group *group, const char *member);
