@@ -2,6 +2,7 @@
 #include "name_list.h"
 
 #include "base/os/clock.h"
+#include "daemon/base/case_fold.h"
 #include "daemon/http/stream.h"
 #include "presence/stations/station_register.h"
 #include "tag_counts.h"
@@ -42,7 +43,7 @@ static bool has_tag(const json_t *details, const char *wanted, bool is_exact)
     json_object_foreach(json_object_get(details, "tags"), key, value)
     {
         snprintf(text, sizeof text, "%s=%s", key, json_string_value(value));
-        if (is_exact ? strcmp(text, wanted) == 0 : strcasestr(text, wanted) != NULL) {
+        if (is_exact ? strcmp(text, wanted) == 0 : case_fold_contains(text, wanted)) {
             return true;
         }
     }
@@ -85,12 +86,12 @@ static bool has_word(const struct name_view *view, json_t *details, const char *
 {
     const char *key;
     const json_t *value;
-    if (strcasestr(view->name, word) != NULL || is_state_word(view, word)) {
+    if (case_fold_contains(view->name, word) || is_state_word(view, word)) {
         return true;
     }
     json_object_foreach(details, key, value)
     {
-        if (json_is_string(value) && strcasestr(json_string_value(value), word) != NULL) {
+        if (json_is_string(value) && case_fold_contains(json_string_value(value), word)) {
             return true;
         }
     }
@@ -101,11 +102,6 @@ static bool has_word(const struct name_view *view, json_t *details, const char *
 static bool has_words(const struct name_view *view, json_t *details, const char *words)
 {
     char word[TEXT_BYTES];
-    // Clients of 0.6.0 find an exact tag by its JSON: "site":"south".
-    bool is_json = view->details != NULL && strchr(words, '"') != NULL;
-    if (is_json && strcasestr(view->details, words) != NULL) {
-        return true;
-    }
     while (*words != '\0') {
         size_t len = strcspn(words, " ,");
         memcpy(word, words, len);
