@@ -342,15 +342,15 @@ new MutationObserver(changes => { touched += changes.length; })
 
 def announce(world: World, count: int) -> Tap:
     """So many agents that cannot lead come to the group, as it hears of them."""
-    tap = world.tap("none")
+    tap, start = world.tap("none"), now()
     for number in range(1, count + 1):
         name = f"gw-{number:03}"
         about = {"incarnation": number, "groups": ["g"], "addresses": [f"10.0.0.{number}"],
-                 "tags": {"row": str(number % 10)}, "version": "0.2.0"}
+                 "tags": {"row": str(number % 10)}, "version": "0.13.0"}
         tap.publish(f"actor/@/{name}", json.dumps(about).encode())
         tap.say("actor/g", {"node": name, "version": 0, "cycle": 2.0, "gap": 0.3, "nodes": 5, "splits": 4,
-                            "n_hosts": 10, "force_in": False, "nonce": number, "ready": False, "t": "vers"})
-    world.await_word(world.nodes[0], "a member runs release 0.2.0 or older")
+                            "n_hosts": 10, "force_in": False, "nonce": number, "ready": False, "rules": 4, "t": "vers"})
+    world.await_event("join", 10, after=start, node=world.nodes[0])
     return tap
 
 
