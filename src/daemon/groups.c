@@ -67,7 +67,8 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     group->is_steady = event->type == ACTOR_EVENT_STEADY || (group->is_steady && !is_unsteady);
     if (event->type == ACTOR_EVENT_STOPPING) {
         group->is_stopping = event->until_ns != 0;
-        if (group->is_stopping) {
+        // A runner must also learn if a disconnection has ended the lease (rule L9).
+        if (group->is_stopping || !actor_link_is_up(group->agent->link)) {
             CALL_MODULES(group->agent, retained, group, event->until_ns);
         }
     } else if (is_unsteady || event->type == ACTOR_EVENT_UNTAG) {

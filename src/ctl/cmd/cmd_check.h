@@ -11,7 +11,7 @@ enum { CHECK_UNKNOWN = 3 }; // the exit status of `actorctl check` without a ver
 int check_print_unknown(const char *error_text);
 
 // Prints a verdict for a person: its state, and each cause with its remedy. Prints nothing for
-// NULL, which an agent of an earlier release yields.
+// NULL.
 void check_print_verdict(const char *group, const json_t *verdict);
 
 #endif

@@ -103,7 +103,8 @@ static void apply_stopping(struct role *role, const json_t *event, int64_t now_n
 static void apply_link_down(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)event;
-    // Under `hold`, a lease that is kept for a stopping command outlasts the outage too.
+    // A lease that is kept for a stopping command outlasts the outage too, unless the agent has
+    // just reported its end.
     if (role->is_retained && role->notice_ns > 0) {
         return;
     }

@@ -76,7 +76,7 @@ struct runner {
     int failure;                          // an exit status that overrides the command's; 0: none
     int pause_ms;                         // the last pause before a restart; 0: none
     bool must_restart;
-    bool has_warned_of_never;
+    bool lacks_leader; // the agent's state names no steady leader
     bool has_ended;
     int status;
 };
@@ -195,8 +195,14 @@ static void limit_waiting(struct runner *runner)
     const struct run_settings *settings = runner->settings;
     int64_t end_ns = runner->idle_ns + settings->timeout_ns;
     if (settings->never_waits && runner->has_response && !runner->role.is_held) {
-        // Exit silently, because cron would mail any output.
-        stop_and_exit(runner, RUN_NOT_LEADER, NULL);
+        // Cron mails any output, so a standby exits silently unless the command runs nowhere.
+        if (settings->kind == ROLE_STEADY && runner->lacks_leader) {
+            stop_and_exit(runner, RUN_NOT_LEADER,
+                          "the command is skipped, because the group has no steady leader at "
+                          "present; if that lasts, see `actorctl check`");
+        } else {
+            stop_and_exit(runner, RUN_NOT_LEADER, NULL);
+        }
     } else if (settings->timeout_ns == 0) {
         return;
     } else if (clock_boottime_ns() < end_ns) {
@@ -297,22 +303,6 @@ static void handle_refusal(struct runner *runner, const char *cause)
     }
 }
 
-// Under cron, a host that may not lead is an ordinary standby as long as another node leads.
-static void warn_of_implied_never(struct runner *runner, const json_t *state)
-{
-    const json_t *group = json_array_get(json_object_get(state, "groups"), 0);
-    if (runner->role.kind != ROLE_STEADY || runner->has_warned_of_never ||
-        !json_is_true(json_object_get(group, "implied_never"))) {
-        return;
-    }
-    if (runner->settings->never_waits && json_is_string(json_object_get(group, "steady"))) {
-        return;
-    }
-    runner->has_warned_of_never = true;
-    log_error("the command can never run here, because the agent's profile minimal implies "
-              "`never`; set `never = false` in its configuration, and run `actorctl reload`");
-}
-
 // Handles an event from the agent. A command is stopped immediately, but is started only after all
 // pending events are read, because a later event may revoke the leadership or lock.
 static void on_event(void *context, const json_t *event)
@@ -331,7 +321,8 @@ static void on_event(void *context, const json_t *event)
         return;
     }
     if (is_event(event, "state")) {
-        warn_of_implied_never(runner, event);
+        const json_t *group = json_array_get(json_object_get(event, "groups"), 0);
+        runner->lacks_leader = json_is_null(json_object_get(group, "steady"));
     }
     if (is_event(event, "test") && runner->settings->task.view != NULL) {
         runner->settings->task.view->test_requests++;

@@ -81,7 +81,7 @@ struct action_result action_of_hand_over(const struct agent_group *group, const 
         return action_error(
             ACTION_INVALID,
             "%.64s cannot take the steady role: the successor must be an enabled, healthy member "
-            "that may lead (see actorctl members)",
+            "that may lead (see actorctl members), and have a job if this node has one",
             node[0] != '\0' ? node : "another node");
     }
     if (error != ACTOR_OK) {

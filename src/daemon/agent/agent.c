@@ -4,7 +4,6 @@
 
 #include "asyncactor/client.h"
 #include "base/os/clock.h"
-#include "daemon/config/raw_values.h"
 
 #include "asyncactor/voting.h"
 
@@ -41,7 +40,7 @@ struct agent_group *agent_find_group(struct agent *agent, const char *group_name
 
 bool agent_group_is_enabled(const struct agent_group *group)
 {
-    return (group->disable_reasons & ~(unsigned)(DISABLED_BY_ORDER | DISABLED_BY_FIRST_WAIT)) == 0;
+    return (group->disable_reasons & ~(unsigned)DISABLED_BY_ORDER) == 0;
 }
 
 int agent_group_away(struct agent_group *group, int64_t away_ns)
@@ -50,7 +49,7 @@ int agent_group_away(struct agent_group *group, int64_t away_ns)
     return actor_away(group->actor, away_ns);
 }
 
-bool agent_group_never_leads(const struct agent_group *group)
+static bool is_barred_from_leading(const struct agent_group *group)
 {
     return group->settings->never_leads ||
            actor_config_non_voter(group->settings->config, group->agent->settings->link) != NULL;
@@ -58,18 +57,18 @@ bool agent_group_never_leads(const struct agent_group *group)
 
 bool agent_group_is_never_implied(const struct agent_group *group)
 {
-    const struct settings *settings = group->agent->settings;
-    if (!settings->is_minimal || settings->is_station || !group->settings->never_leads) {
-        return false;
-    }
-    for (int i = 0; i < settings->raw_values->count; i++) {
-        const struct raw_value *raw = &settings->raw_values->all[i];
-        if (strcmp(raw->setting->name, "never") == 0 &&
-            raw_values_is_effective(settings->raw_values, raw, group->settings->name)) {
-            return raw->rank == FROM_PROFILE;
-        }
-    }
-    return false;
+    return group->settings->awaits_job && !group->has_had_runner &&
+           !settings_has_job(group->agent->settings, group->settings);
+}
+
+bool agent_group_has_never(const struct agent_group *group)
+{
+    return group->settings->never_leads || agent_group_is_never_implied(group);
+}
+
+bool agent_group_never_leads(const struct agent_group *group)
+{
+    return is_barred_from_leading(group) || agent_group_is_never_implied(group);
 }
 
 const struct health_check *agent_group_failing_check(const struct agent_group *group)
@@ -132,23 +131,43 @@ void agent_group_set_disabled(struct agent_group *group, enum disable_reason rea
     }
 }
 
+bool agent_group_has_job(const struct agent_group *group)
+{
+    if (is_barred_from_leading(group)) {
+        return false;
+    }
+    return group->has_had_runner || settings_has_job(group->agent->settings, group->settings);
+}
+
 void agent_group_update_idleness(struct agent_group *group)
 {
     if (group->actor == NULL || group->settings->is_strict || group->agent->settings->is_station) {
         return;
     }
-    actor_set_idle(group->actor, !group->retains_lease &&
-                                     settings_is_idle(group->agent->settings, group->settings));
+    actor_set_idle(group->actor, settings_is_idle(group->agent->settings, group->settings));
+    if (agent_group_has_job(group)) {
+        actor_may_act(group->actor, ACTOR_ROLE_STEADY, 0); // asks for the role
+    } else {
+        actor_withdraw_request(group->actor);
+    }
 }
 
 void agent_group_retain_lease(struct agent_group *group)
 {
     if (!group->retains_lease && group->actor != NULL) {
-        actor_set_idle(group->actor, false);
         actor_retain_lease(group->actor, true);
     }
     group->retains_lease = true;
+    agent_group_update_idleness(group);
     actor_link_set_urgent(group->agent->link, true);
+}
+
+void agent_group_end_retention(struct agent_group *group)
+{
+    if (group->retains_lease && !group->has_had_runner && !group->is_stopping) {
+        group->retains_lease = false;
+        actor_retain_lease(group->actor, false);
+    }
 }
 
 bool agent_group_must_stop_first(const struct agent_group *group)

@@ -28,21 +28,26 @@ bool agent_group_is_enabled(const struct agent_group *group);
 // Calls actor_away(), and remembers the absence for the register.
 int agent_group_away(struct agent_group *group, int64_t away_ns);
 
-// Whether this node has the setting `never`, or is missing from the voters.
-bool agent_group_never_leads(const struct agent_group *group);
-// Whether only the profile minimal keeps this member from leading.
+// Whether only the profile minimal keeps this member from leading, because it has no job.
 bool agent_group_is_never_implied(const struct agent_group *group);
+// Whether this node has `never`, as a setting or implied.
+bool agent_group_has_never(const struct agent_group *group);
+// Whether this node has `never`, or is missing from the voters.
+bool agent_group_never_leads(const struct agent_group *group);
 // Returns a health check that fails, preferably a required one, or NULL.
 const struct health_check *agent_group_failing_check(const struct agent_group *group);
 // Returns the name of the steady leader, or NULL if there is none or its lease has ended.
 const char *agent_group_steady_leader(const struct agent_group *group);
+
+// Whether this agent has a job in the group, for which it asks for the steady role.
+bool agent_group_has_job(const struct agent_group *group);
 
 // Whether the operator has paused the group's service.
 bool agent_group_is_paused(const struct agent_group *group);
 
 // Whether the library's node must be disabled. Outside strict groups these reasons only make it
 // unhealthy, so it stays a member.
-enum { UNFIT_REASONS = DISABLED_BY_HEALTH | DISABLED_BY_ORDER | DISABLED_BY_FIRST_WAIT };
+enum { UNFIT_REASONS = DISABLED_BY_HEALTH | DISABLED_BY_ORDER };
 bool agent_group_only_listens(const struct agent_group *group);
 
 // Returns whether the operator has enabled this node, disabled it, or taken it out of the group.
@@ -52,6 +57,8 @@ enum participation agent_group_participation(const struct agent_group *group);
 // From now on, when this node steps down as the steady leader, it keeps the lease until its hooks
 // and commands have stopped the service. May be called before the group is joined.
 void agent_group_retain_lease(struct agent_group *group);
+// Undoes that when no hook needs it any more, unless a runner or a stop in progress does.
+void agent_group_end_retention(struct agent_group *group);
 
 // Tells the library whether this agent has a use for the steady role. Call it after a join, and
 // when the settings have changed.

@@ -86,11 +86,6 @@ enum status events_link_open(struct events_link **result, struct agent *agent)
         actor_link_config_set_prefix(config, actor_link_prefix(agent->link));
         actor_link_config_set_metered(config, settings->is_metered);
         actor_link_config_set_minimal(config, settings->is_minimal);
-        // This connection may be on the group's broker, where its will concerns the same name.
-        // Without such a broker, the ordinary will lets a `watch` see that this node has died.
-        if (actor_link_config_hold(settings->link) && events_link_brokers(agent->link).exists) {
-            actor_link_config_set_hold(config, true);
-        }
         if (settings->keepalive_ns > 0) {
             actor_link_config_set_keepalive(config, settings->keepalive_ns);
         }

@@ -19,8 +19,7 @@ enum disable_reason {
     DISABLED_BY_OPERATOR = 1,
     DISABLED_BY_HEALTH = 2,
     DISABLED_BY_DEPARTURE = 4,
-    DISABLED_BY_ORDER = 8,       // the node cannot lead, but still counts as enabled
-    DISABLED_BY_FIRST_WAIT = 16, // likewise, while an unheard leader may have a lease
+    DISABLED_BY_ORDER = 8, // the node cannot lead, but still counts as enabled
 };
 
 // A group of this agent.
@@ -43,12 +42,13 @@ struct agent_group {
     struct group_state state;     // all zero while not joined
     // When this node stops being the steady leader, it keeps the lease until its service has
     // stopped, so that the next leader cannot start the service too early (rule L7).
-    bool retains_lease; // enables this; set by `actorctl run` or by a hook for lost leadership
-    bool is_steady;     // this node is the steady leader, according to the last event
-    bool is_stopping;   // the leadership has ended, but the lease is not released yet
-    bool is_departing;  // the agent is stopping, and waits for a successor to confirm
-    bool wants_drain;   // the operator's request to leave the group waits for the lease's release
-    int64_t back_by_ns; // the end of the absence that this node has announced
+    bool retains_lease;  // enables this; set by `actorctl run` or by a hook for lost leadership
+    bool has_had_runner; // one has registered since the group was joined
+    bool is_steady;      // this node is the steady leader, according to the last event
+    bool is_stopping;    // the leadership has ended, but the lease is not released yet
+    bool is_departing;   // the agent is stopping, and waits for a successor to confirm
+    bool wants_drain;    // the operator's request to leave the group waits for the lease's release
+    int64_t back_by_ns;  // the end of the absence that this node has announced
     int64_t hooks_stop_ns; // how long the hooks could take when the role last ended
     int held_shards;       // shards on which work runs here, or has yet to stop
 };
@@ -157,7 +157,8 @@ struct module {
     // limit for each name has held back.
     void (*journal_grown)(void *self, struct agent_group *group);
     // Called when this node is no longer the steady leader, but keeps the lease while its service
-    // stops. No other node becomes the leader before `until_ns`.
+    // stops. No other node becomes the leader before `until_ns`. That is 0 if the lease has ended
+    // while the link is down.
     void (*retained)(void *self, struct agent_group *group, int64_t until_ns);
     // Whether the module is still stopping the service that this node ran as the leader. The module
     // enforces its own timeout.
@@ -269,8 +270,7 @@ extern const struct module epoch_file_module;      // stores the highest fencing
 extern const struct module change_log_module;      // changes of leader and members, in the log
 extern const struct module job_module;             // follows the runner of the command after `--`
 extern const struct module job_program_module;     // reports that the program of a job is missing
-extern const struct module first_wait_module; // keeps a job from starting beside a silent leader
-extern const struct module reaper_module;     // reaping of child processes
-extern const struct module bloc_module;       // serves shard indexes to clients (--bloc)
+extern const struct module reaper_module;          // reaping of child processes
+extern const struct module bloc_module;            // serves shard indexes to clients (--bloc)
 
 #endif

@@ -35,9 +35,9 @@ static double bound(int64_t ns)
     return seconds(steps * step_ns);
 }
 
-static void print_failover(int64_t killed_ns, int64_t silent_ns, int64_t orderly_ns)
+static void print_failover(int64_t silent_ns, int64_t orderly_ns)
 {
-    printf("  failover, process killed: at most %g s\n", bound(killed_ns));
+    printf("  failover, process killed: at most %g s\n", bound(silent_ns));
     printf("  failover, host silent: at most %g s\n", bound(silent_ns));
     printf("  failover, orderly stop: at most %g s\n", bound(orderly_ns));
 }
@@ -50,7 +50,7 @@ static void print_strict(const struct settings *settings, const struct group_set
     int64_t failover_ns = 3 * group->election_ns;
     double election = seconds(group->election_ns);
     printf("group %s: strict, election %g s, lease %g s\n", group->name, election, 0.9 * election);
-    print_failover(failover_ns, failover_ns, failover_ns);
+    print_failover(failover_ns, failover_ns);
     printf("  idle packets: %.1f per second for each follower\n", 20 / election);
     printf("  these bounds hold while a majority is connected, messages and disk writes are fast, "
            "and the vote splits at most once\n");
@@ -86,12 +86,12 @@ static void print_group(const struct settings *settings, const struct group_sett
            seconds(times.cycle_ns), seconds(times.gap_ns), seconds(times.settle_ns),
            seconds(actor_config_steady_time(config, ACTOR_TIME_LEASE)));
     unsigned voters = actor_config_voters(config);
-    bool has_leader = !settings->is_minimal || !group->never_leads;
+    bool has_leader = !settings->is_minimal || !settings_never_leads(settings, group);
     if (has_leader) {
-        bool ends_early = voters == 0 && check_lease_ends_early(settings, group);
-        print_failover(ends_early ? prompt_ns : silent_ns, silent_ns, prompt_ns);
+        print_failover(silent_ns, prompt_ns);
     } else {
-        printf("  no steady leader under the profile minimal; `never = false` enables it\n");
+        printf("  no steady leader under the profile minimal, until an agent has a job\n");
+        actor_config_set_never(group->config, true); // for the times of a leave
     }
     if (watchdog_ns > 0) {
         printf("  the first two bounds include %g s for the old leader's watchdog\n",

@@ -63,51 +63,35 @@ static double at_least(int64_t ns)
     return (double)tenths / 10;
 }
 
-bool check_lease_ends_early(const struct settings *settings, const struct group_settings *group)
-{
-    if (settings->lacks_crash_detection || settings->is_encrypted) {
-        return false;
-    }
-    return group->takeover == ACTOR_TAKEOVER_AT_ONCE && !actor_link_config_hold(settings->link);
-}
-
 // Assumes that the outage begins just before a heartbeat (rule L9).
-static int64_t outage_ns(const struct settings *settings, const struct group_settings *group)
+static int64_t outage_ns(const struct lease_times *times)
 {
-    const struct lease_times times = times_of(settings, group);
-    if (actor_link_config_hold(settings->link)) {
-        int64_t stop_ns = KILL_MARGIN_NS + MIN(times.grace_ns, times.notice_ns);
-        return times.left_ns - MAX(stop_ns, times.gap_ns / 4) - RECONNECTION_NS;
-    }
-    if (check_lease_ends_early(settings, group)) {
-        return 0;
-    }
-    return MIN(times.left_ns, 2 * times.gap_ns) - times.gap_ns / 4 - RECONNECTION_NS;
+    int64_t stop_ns = KILL_MARGIN_NS + MIN(times->grace_ns, times->notice_ns);
+    return times->left_ns - MAX(stop_ns, times->gap_ns / 4) - RECONNECTION_NS;
 }
 
 void check_lease_print(const struct settings *settings, const struct group_settings *group)
 {
     const struct lease_times times = times_of(settings, group);
-    bool holds = actor_link_config_hold(settings->link);
-    int64_t wait_ns = (holds ? times.lease_ns : 2 * times.gap_ns) + times.gap_ns;
-    printf("  first start: %g s after connecting\n", (double)wait_ns / NS_PER_S);
+    printf("  first start: %g s after connecting\n",
+           (double)(times.lease_ns + times.gap_ns) / NS_PER_S);
 
     if (transport_of(settings)->set_pace == NULL || settings->added_link_count > 0) {
         return; // the job does not depend on one broker
     }
-    double outage = at_least(outage_ns(settings, group));
+    double outage = at_least(outage_ns(&times));
     if (outage > 0) {
         printf("  outage of the broker that the job outlasts: %g s\n", outage);
     } else {
-        printf("  outage of the broker that the job outlasts: none; that needs %s\n",
-               holds ? "a longer lease or keepalive" : "--hold");
+        printf("  outage of the broker that the job outlasts: none; that needs a longer lease or "
+               "keepalive\n");
     }
 }
 
 void check_lease_warn(const struct settings *settings)
 {
     const struct group_settings *group = &settings->groups[0];
-    if (settings->command == NULL || !actor_link_config_hold(settings->link)) {
+    if (settings->command == NULL) {
         return;
     }
     if (group->is_strict || actor_config_voters(group->config) > 0) {

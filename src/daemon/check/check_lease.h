@@ -5,13 +5,10 @@
 
 #include "daemon/config/settings.h"
 
-// Whether the report that a leader is gone lets a standby start before that leader's lease ends.
-bool check_lease_ends_early(const struct settings *settings, const struct group_settings *group);
-
 // Prints the time to the first start, and the longest outage of the broker that a command outlasts.
 void check_lease_print(const struct settings *settings, const struct group_settings *group);
 
-// With `hold`, logs a warning if the command's grace does not fit into the lease.
+// Logs a warning if the command's grace does not fit into the lease.
 void check_lease_warn(const struct settings *settings);
 
 #endif

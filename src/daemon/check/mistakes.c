@@ -72,7 +72,7 @@ static bool find_option(const char *url, const char *key, char value[PATH_MAX])
         if (starts_with(at + 1, key)) {
             const char *text = at + 1 + strlen(key);
             const struct url_span span = {text, strcspn(text, "&")};
-            return url_decode(value, PATH_MAX, span, URL_STRICT);
+            return url_decode(value, PATH_MAX, span);
         }
     }
     return false;
@@ -83,8 +83,7 @@ static bool is_loopback(const char *text)
 {
     char host[256];
     struct endpoint endpoint;
-    if (!url_decode(host, sizeof host, url_split_authority(text, strcspn(text, "/?")).host,
-                    URL_STRICT)) {
+    if (!url_decode(host, sizeof host, url_split_authority(text, strcspn(text, "/?")).host)) {
         return false;
     }
     return strcmp(host, "localhost") == 0 ||

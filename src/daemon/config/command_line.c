@@ -111,11 +111,9 @@ void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
         raw_values->command = argv + optind;
         return;
     }
-    // Scripts of earlier releases may end with a bare "--", so that is no error.
+    // An empty variable after the "--" would otherwise start an agent that runs the job nowhere.
     if (has_separator) {
-        diagnostics_add(&raw_values->warnings, "--",
-                        "no command follows, so this is a plain agent that runs none; add the "
-                        "command, or remove the --");
+        diagnostics_add(diagnostics, "--", "no command follows; add the command, or remove the --");
     }
     // Report a stray argument only if there was no other error: it may be the value of an unknown
     // option.
@@ -183,14 +181,14 @@ static void print_setting(const struct option_def *setting)
 static const struct {
     const char *title, *names;
 } headings[] = {
-    {"Common options", "transport group name profile hold grace restart config check"},
+    {"Common options", "transport group name profile grace restart config check"},
     {"Membership and stations",
      "stations watch expected ask-after leave-after states summary stations-max forget "
      "away report-every tag address uuid"},
     {"Events, alerts, hooks and log", "on alert-wait alert-interval alert-repeat health events "
                                       "topics events-to homeassistant homeassistant-names raw log"},
     {"Connection and security",
-     "link user password-file ca cert key key-file prefix client-id keepalive"},
+     "link user password-file ca cert key key-file prefix client-id keepalive hold"},
     {"API and status page", "listen status-listen token-file read-token-file allow-host"},
     {"Turns, indexes and shards",
      "cycle gap nodes splits hosts value settle drain locked params-version force-in shards"},
@@ -248,7 +246,6 @@ void command_line_print_usage(void)
           "  -g, --group NAME       the group to join\n"
           "  -n, --name NAME        default: the host name, or HOST@GROUP with a command\n"
           "      --profile NAME     minimal: little traffic; quiet: be a station\n"
-          "      --hold             a job ends before another host starts it; for all hosts\n"
           "      --grace S          the command's time from SIGTERM to SIGKILL\n"
           "      --restart          stay when the command ends, and start it again\n"
           "      --stations         follow the group's stations\n"
@@ -260,7 +257,7 @@ void command_line_print_usage(void)
           "      --check            validate the settings, and print their effect\n"
           "\n"
           "Examples:\n"
-          "  actord -t mqtt://broker.example -g poller --hold -- ./poller\n"
+          "  actord -t mqtt://broker.example -g poller -- ./poller\n"
           "  actord -t mqtt://broker.example -g office --profile minimal --events\n"
           "`actord --help` lists all options. See also actord(8) and actord.conf(5).\n",
           stdout);

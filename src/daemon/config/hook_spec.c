@@ -80,13 +80,19 @@ static uint64_t events_named(const char *word)
 {
     uint64_t events = 0;
     for (int type = 0; event_name(type) != NULL; type = next_event(type)) {
-        // Hooks that were written for release 0.4.0 expect none of these.
+        // `*` omits the events alert, health and incident, as doc/hooks.md promises.
         bool needs_name = type >= (int)HOOK_EVENT_ALERT && type != (int)HOOK_EVENT_VERDICT;
         bool matches =
             strcmp(word, "*") == 0 ? !needs_name : strcasecmp(word, event_name(type)) == 0;
         events |= matches ? UINT64_C(1) << type : 0;
     }
     return events;
+}
+
+bool hook_spec_is_wildcard(uint64_t events)
+{
+    uint64_t all = events_named("*");
+    return (events & all) == all;
 }
 
 // Adds a comma-separated list of event names to the mask.

@@ -92,4 +92,7 @@ struct printable hook_receiver_name(const struct hook_action *task);
 // token keeps a receiver's backlog.
 uint64_t hook_receiver_key(const struct hook *hooks, int position);
 
+// Whether a hook's mask has all the events of `*`.
+bool hook_spec_is_wildcard(uint64_t events);
+
 #endif

@@ -2,7 +2,7 @@
 #include "job_settings.h"
 
 #include "base/util/hash.h"
-#include "base/util/time_units.h"
+#include "base/util/lease_times.h"
 #include "base/util/utf8.h"
 #include "raw_values.h"
 
@@ -12,8 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LEASE_TEXT "10"
-#define LEASE_NS (10 * NS_PER_S)
+#define LEASE_TEXT "10" // LEASE_DEFAULT_NS
 
 enum { KEPT_BYTES = 48 }; // of a name that is too long; the rest has room for a hash and a number
 
@@ -98,7 +97,8 @@ static void add_defaults(struct settings *settings, struct diagnostics *errors)
     // Where the cycle or the gap does not allow this lease, that of the profile stays.
     struct actor_times times;
     actor_config_times(group->config, &times);
-    bool fits = LEASE_NS >= 2 * times.gap_ns && LEASE_NS <= 2 * (times.cycle_ns + times.gap_ns);
+    bool fits = LEASE_DEFAULT_NS >= 2 * times.gap_ns &&
+                LEASE_DEFAULT_NS <= 2 * (times.cycle_ns + times.gap_ns);
     if (fits && !is_given(settings, "profile") && !is_given(settings, "lease")) {
         apply_default(settings, "lease", LEASE_TEXT, errors);
     }

@@ -424,16 +424,17 @@ const struct option_def options_table[] = {
      .link_text = actor_link_config_set_client_id},
     {.name = "hold",
      .type = SWITCH,
-     .help = "let only the lease end the steady role: a leader outlasts a short outage, and a "
-             "start or a takeover after a crash waits a whole lease; use the same on all members",
+     .help = "give up a silent broker early, to look for another server, and retry a busy one "
+             "sooner; a host without a signal for a minute then leaves the group",
      .set_value = option_set_hold},
     {.name = "takeover",
      .type = WORD,
      .is_per_group = true,
      .argument = "WHEN",
      .words = takeovers,
-     .help = "when to replace a leader that is reported gone: at-once, after-lease (one keepalive "
-             "later), or slot (when its turn has ended); use the same on all members",
+     .help =
+         "when to replace a turn holder that is reported gone: at-once, after-lease (one keepalive "
+         "later), or slot (when its turn has ended); use the same on all members",
      .default_value = "at-once",
      .set_value = option_set_takeover},
     {.name = "tag",

@@ -58,15 +58,6 @@ static bool uses_tcp(const struct raw_values *raw_values)
     return uses;
 }
 
-static bool has_service(const struct raw_values *raw_values)
-{
-    bool has = false;
-    for (int i = 0; i < raw_values->count; i++) {
-        has |= raw_values->all[i].setting == &raw_values_service;
-    }
-    return has;
-}
-
 // Adds the values of the chosen profile, if any, with the lowest precedence. Returns false if out
 // of memory.
 static bool expand_profile(struct raw_values *raw_values)
@@ -83,10 +74,7 @@ static bool expand_profile(struct raw_values *raw_values)
             return false;
         }
     }
-    bool must_lead = has_service(raw_values) || raw_values->command != NULL;
-    return profile == NULL || strcmp(profile, "minimal") != 0 ||
-           raw_values_add(raw_values, option_by_name("never"), FROM_PROFILE, NULL, "--profile",
-                          must_lead ? "false" : "true");
+    return true;
 }
 
 #define NO_ROLE "a station has no steady role"
@@ -149,6 +137,19 @@ static void check_station(const struct settings *settings, struct diagnostics *e
     }
 }
 
+// The library keeps a minimal node from leading until it asks. Raft elects a leader in any case.
+static void await_jobs_if_minimal(struct settings *settings)
+{
+    for (int i = 0; i < settings->group_count && settings->is_minimal; i++) {
+        struct group_settings *group = &settings->groups[i];
+        if (group->is_strict) {
+            actor_config_set_never(group->config, group->never_leads);
+        } else {
+            group->awaits_job = !group->never_leads && !group->competes;
+        }
+    }
+}
+
 // On a broker, `never` with `topics = none` promises one packet a turn, as the profile minimal
 // does.
 static void keep_turns_only_groups_quiet(struct settings *settings)
@@ -158,7 +159,7 @@ static void keep_turns_only_groups_quiet(struct settings *settings)
     }
     for (int i = 0; i < settings->group_count; i++) {
         const struct group_settings *group = &settings->groups[i];
-        if (group->never_leads && group->ask_after_ns == 0) {
+        if (settings_never_leads(settings, group) && group->ask_after_ns == 0) {
             actor_config_set_ask_after(group->config, INT64_MAX);
         }
     }
@@ -242,6 +243,7 @@ bool settings_read(struct settings *settings, int argc, char **argv,
                                 raw_values_text(settings->raw_values, "transport") == NULL;
     raw_values_apply(settings->raw_values, settings, diagnostics);
     job_settings_complete(settings, diagnostics);
+    await_jobs_if_minimal(settings);
     keep_turns_only_groups_quiet(settings);
     if (settings->is_station) {
         check_station(settings, diagnostics);
@@ -252,7 +254,7 @@ bool settings_read(struct settings *settings, int argc, char **argv,
     return diagnostics->count == 0;
 }
 
-static bool group_has_work(const struct settings *settings, const struct group_settings *group)
+bool settings_has_job(const struct settings *settings, const struct group_settings *group)
 {
     const uint64_t role_events = 1U << ACTOR_EVENT_STEADY | 1U << ACTOR_EVENT_UNSTEADY;
     if (settings->command != NULL) {
@@ -261,15 +263,29 @@ static bool group_has_work(const struct settings *settings, const struct group_s
     if (raw_values_service_of(settings->raw_values, group->name) != NULL) {
         return true;
     }
-    if (group->shards != NULL || actor_config_voters(group->config) > 0) {
+    if (group->shards != NULL) {
         return true;
     }
     for (int i = 0; i < group->hook_count && !group->never_leads; i++) {
+        // A hook on `*` may only log, which is no reason for a minimal agent to lead.
+        if (group->awaits_job && hook_spec_is_wildcard(group->hooks[i].events)) {
+            continue;
+        }
         if ((group->hooks[i].events & role_events) != 0) {
             return true;
         }
     }
     return false;
+}
+
+bool settings_never_leads(const struct settings *settings, const struct group_settings *group)
+{
+    return group->never_leads || (group->awaits_job && !settings_has_job(settings, group));
+}
+
+static bool group_has_work(const struct settings *settings, const struct group_settings *group)
+{
+    return settings_has_job(settings, group) || actor_config_voters(group->config) > 0;
 }
 
 bool settings_has_work(const struct settings *settings)

@@ -51,7 +51,6 @@ struct group_settings {
     const char *name;
     struct actor_config *config;
     struct actor_strict_config *strict; // used only if `is_strict`
-    bool is_strict;                     // the leader is elected by majority
     const char *store, *strict_listen;  // Raft database file and listening address; NULL: none
     const char *value;                  // JSON
     int64_t election_ns;
@@ -61,8 +60,10 @@ struct group_settings {
     enum participation participation; // the state set by actorctl, kept across reloads
     int64_t away_ns;                  // how long a stopped node keeps its member index (--away)
     int64_t ask_after_ns;             // 0: not set
+    bool is_strict;                   // the leader is elected by majority
     bool never_leads;                 // --never
     bool competes;                    // `never` is set to false
+    bool awaits_job;                  // the profile minimal lets it lead only with a job
     bool preempts;
     bool has_states, has_summary, has_stations;
     bool waits_for_all;        // from the `service` section
@@ -143,6 +144,12 @@ bool settings_is_floating_address(const struct settings *settings, const char *i
 // Whether work depends on this host's roles: a job, a service, shards, a vote or a steady leader's
 // hook.
 bool settings_has_work(const struct settings *settings);
+
+// Whether the group has a command, a service, shards, or a hook on the steady role.
+bool settings_has_job(const struct settings *settings, const struct group_settings *group);
+
+// Whether the group has `never`, or lacks the job that the profile minimal needs for leading.
+bool settings_never_leads(const struct settings *settings, const struct group_settings *group);
 
 // Whether the settings show no use for the group's steady role: no work, and no setting that
 // concerns who leads.

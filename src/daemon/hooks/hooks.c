@@ -327,6 +327,8 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
         replace_hooks(group_hooks, group->settings) && hook_feed_configure(group_hooks->feed);
     if (hooks_stop_time_ns(group_hooks->settings) > 0) {
         agent_group_retain_lease(group);
+    } else {
+        agent_group_end_retention(group);
     }
     reassert(group_hooks, &now);
 }

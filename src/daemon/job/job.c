@@ -246,7 +246,7 @@ static enum status open_job(struct agent *agent, void **self)
     return STATUS_ERROR;
 }
 
-// The runner ends as soon as its command is dead, and a second signal ends the wait.
+// The runner ends as soon as its command is dead, and a third signal ends the wait.
 static bool is_busy(const void *self)
 {
     (void)self;

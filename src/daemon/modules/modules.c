@@ -5,7 +5,6 @@
 const struct module *const all_modules[] = {
     &job_module,
     &job_program_module,
-    &first_wait_module,
 #ifndef WITHOUT_DIRECTORY
     &tracker_module,
     &export_files_module,

@@ -224,27 +224,37 @@ static void publish(struct agent_group *group)
     json_decref(event);
 }
 
-// A holder waits a lease for each new leader, and the one line does so after each reconnection.
-static int64_t awaited_lease_ns(const struct agent_group *group)
+static bool has_able_member(const struct facts *facts)
 {
-    const struct settings *settings = group->agent->settings;
+    for (int i = 0; i < facts->member_count; i++) {
+        if (verdict_fitness(facts, &facts->members[i], DUTY_TAKE_OVER).is_able) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Returns how long the group may lack a leader because its members wait for a lease (rule L1).
+static int64_t awaited_lease_ns(const struct agent_group *group, const struct facts *facts)
+{
     if (group->settings->is_strict || actor_config_voters(group->settings->config) > 0) {
         return 0;
     }
-    if (settings->command == NULL && !actor_link_config_hold(settings->link)) {
-        return 0;
+    if (agent_group_has_job(group)) {
+        return actor_awaited_lease(group->actor);
     }
-    return actor_config_steady_time(group->settings->config, ACTOR_TIME_LEASE);
+    // This agent does not know the lease of the job's hosts, so it allows for the longest.
+    return has_able_member(facts) ? 2 * (group->state.cycle_ns + group->state.gap_ns) : 0;
 }
 
-static struct verdict_timing timing_of(const struct agent_group *group)
+static struct verdict_timing timing_of(const struct agent_group *group, const struct facts *facts)
 {
     const struct group_state *state = &group->state;
     int64_t step_ns = group->settings->is_strict ? group->settings->election_ns : state->gap_ns;
     int64_t delay_ns = MAX(DELAY_MIN_NS, 4 * step_ns);
     return (struct verdict_timing){.now_ns = clock_boottime_ns(),
                                    .delay_ns = delay_ns,
-                                   .lease_ns = awaited_lease_ns(group),
+                                   .lease_ns = awaited_lease_ns(group, facts),
                                    .election_ns =
                                        MAX(delay_ns, state->cycle_ns + 4 * state->gap_ns)};
 }
@@ -263,10 +273,10 @@ static void assess(struct monitor *monitor, struct agent_group *group)
 {
     struct watched *watched = watched_of(group);
     const struct facts *facts = &monitor->collected.facts;
-    const struct verdict_timing timing = timing_of(group);
     struct causes causes;
-    recollection_update(&watched->past, group, timing.now_ns);
+    recollection_update(&watched->past, group, clock_boottime_ns());
     facts_collect(&monitor->collected, group, &watched->past, &monitor->findings);
+    const struct verdict_timing timing = timing_of(group, facts);
     dismiss_disabled(group, facts);
     verdict_assess(facts, &causes);
     verdict_summarize(facts, watched->summary);

@@ -218,7 +218,7 @@ static void collect_self(struct collected_facts *collected, const struct agent_g
     char value[VALUE_BYTES];
     bool is_null = actor_value(group->actor, value, sizeof value) > 0 && strcmp(value, "null") == 0;
     bool is_disabled = (group->disable_reasons & DISABLED_BY_OPERATOR) != 0;
-    self->is_observer = settings->never_leads || (is_disabled && settings->is_disabled);
+    self->is_observer = agent_group_has_never(group) || (is_disabled && settings->is_disabled);
     self->is_passive = actor_is_passive(group->actor);
     self->is_observer |= self->is_passive;
     self->candidacy = (struct candidacy){.preempts = settings->preempts,
@@ -231,7 +231,6 @@ static void collect_self(struct collected_facts *collected, const struct agent_g
         facts->is_check_optional = check->is_optional;
     }
     facts->is_minimal = group->agent->settings->is_minimal;
-    facts->is_never_implied = agent_group_is_never_implied(group);
     // A leader that is stopping its service still holds the lease.
     facts->leader = group->is_stopping ? self->name : agent_group_steady_leader(group);
     if (check != NULL && check->is_exclusive && facts->leader != NULL) {
@@ -356,6 +355,17 @@ static void collect_voting(struct collected_facts *collected, const struct agent
     facts->leads_by_votes = facts->is_voting && actor_steady_until(group->actor) != 0;
 }
 
+static void collect_leases(struct facts *facts, const struct agent_group *group)
+{
+    int64_t leader_ns = actor_unequal_lease(group->actor);
+    if (leader_ns == 0 || facts->leader == NULL) {
+        return;
+    }
+    causes_add(&facts->reported, CAUSE_LEASES_DIFFER,
+               "the steady leader %s has a lease of %g s, and this node has another", facts->leader,
+               (double)leader_ns / NS_PER_S);
+}
+
 void facts_collect(struct collected_facts *collected, const struct agent_group *group,
                    const struct recollection *past, const struct link_findings *findings)
 {
@@ -377,6 +387,7 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     collect_links(collected, group, past);
     collect_drops(facts, past);
     collect_self(collected, group);
+    collect_leases(facts, group);
     collect_voting(collected, group);
     collect_others(collected, group);
     CALL_MODULES(group->agent, add_causes, group, &facts->reported);

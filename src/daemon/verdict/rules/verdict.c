@@ -35,8 +35,7 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
         {"voting-unsafe", LEVEL_FAILED, false,
          "act before the network splits; see Voting in doc/failover/failures.md"},
     [CAUSE_WATCHDOG_MISSING] = {"watchdog-missing", LEVEL_FAILED, false,
-                                "set `watchdog` on all hosts or none; on one with release 0.4.0, "
-                                "upgrade or run `actorctl disable`"},
+                                "set `watchdog` on all hosts or none"},
     [CAUSE_SERVICE_STUCK] = {"service-stuck", LEVEL_FAILED, false,
                              "stop it by hand, because it may run on two hosts; see `journalctl -u "
                              "actord-serve` there"},
@@ -67,6 +66,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_KEY_MISMATCH] =
         {"key-mismatch", LEVEL_DEGRADED, true,
          "give every host the same `key-file`; until then each side may have its own leader"},
+    [CAUSE_LEASES_DIFFER] = {"leases-differ", LEVEL_DEGRADED, true,
+                             "give all hosts of the job the same `lease`; until then it can run "
+                             "twice if a host starts while the leader is cut off"},
     [CAUSE_MESSAGES_REJECTED] =
         {"messages-rejected", LEVEL_DEGRADED, true,
          "correct or stop the sender; a foreign program needs another group or prefix"},
@@ -322,8 +324,6 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
                 verdict->causes.awaits_watchdog = causes->awaits_watchdog;
             } else if (i == CAUSE_NO_STANDBY) {
                 verdict->causes.standby_remedy = causes->standby_remedy;
-            } else if (i == CAUSE_NO_LEADER) {
-                verdict->causes.leader_remedy = causes->leader_remedy;
             }
         }
         changes.is_any |= changes.begins[i] || changes.ends[i];
@@ -367,9 +367,6 @@ const char *verdict_remedy(const struct verdict *verdict, enum cause cause)
     }
     if (cause == CAUSE_SERVICE_DOWN && verdict->causes.awaits_watchdog) {
         return "wait; the service then starts by itself";
-    }
-    if (cause == CAUSE_NO_LEADER && verdict->causes.leader_remedy != NULL) {
-        return verdict->causes.leader_remedy;
     }
     const char *remedy = cause == CAUSE_NO_STANDBY ? verdict->causes.standby_remedy : NULL;
     return remedy != NULL ? remedy : kinds[cause].remedy;

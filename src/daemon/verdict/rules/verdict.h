@@ -32,6 +32,7 @@ enum cause {
     CAUSE_MULTICAST_BLOCKED,
     CAUSE_WRONG_INTERFACE,
     CAUSE_KEY_MISMATCH,
+    CAUSE_LEASES_DIFFER,
     CAUSE_MESSAGES_REJECTED,
     CAUSE_DATAGRAMS_REJECTED,
     CAUSE_ONE_WAY,
@@ -89,7 +90,6 @@ struct causes {
     bool awaits_watchdog;  // that transition is the wait of rule L12
     bool is_voting_broken; // CAUSE_VOTING_REDUCED is no passing effect of a restart or hand-over
     const char *standby_remedy; // static; NULL: the general remedy of CAUSE_NO_STANDBY fits
-    const char *leader_remedy;  // the same for CAUSE_NO_LEADER
 };
 
 // Adds text to a sentence, after `separator` unless it is the first. Control characters and invalid

@@ -71,24 +71,13 @@ int verdict_count_standbys(const struct facts *facts)
 }
 
 // Whether this node expects no steady leader, because it has `never`. Under the minimal profile
-// that is the default for all members, and so holds between two turns too.
+// that is the default for members without a job, and so holds between two turns too.
 static bool uses_only_turns(const struct facts *facts)
 {
     if (facts->members[0].is_passive) {
         return false; // a program has asked for the role
     }
     return facts->members[0].is_observer && (facts->has_turn_holder || facts->is_minimal);
-}
-
-// An explicit `never`, such as a monitor's, is no mistake.
-static void name_never(const struct facts *facts, struct causes *causes)
-{
-    const struct verdict_member *self = &facts->members[0];
-    if (facts->is_never_implied && !self->is_passive && !self->is_nonvoter) {
-        causes_add(causes, CAUSE_NO_LEADER, "this host needs `never = false` to lead");
-        causes->leader_remedy = "set `never = false` on the hosts that may lead, since the profile "
-                                "minimal implies `never`; or repair a member that may";
-    }
 }
 
 static void assess_leader(const struct facts *facts, struct causes *causes)
@@ -102,7 +91,6 @@ static void assess_leader(const struct facts *facts, struct causes *causes)
     if (facts->waits_for[0] != '\0') {
         causes_add(causes, CAUSE_NO_LEADER, "%s", facts->waits_for);
     } else if (list_obstacles(facts, DUTY_LEAD, list) == 0) {
-        name_never(facts, causes);
         causes_add(causes, CAUSE_NO_LEADER, "no member can lead: %s", list);
     }
 }

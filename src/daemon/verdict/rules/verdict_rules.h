@@ -21,7 +21,6 @@ struct facts {
     char waits_for[SENTENCE_BYTES]; // why a strict group cannot elect one; "": unknown
     bool has_turn_holder;
     bool is_minimal;
-    bool is_never_implied; // this node has `never` only through that profile
     bool is_station, is_quiet;
     bool misses_beacons; // only a station does
     bool stands_in;      // this station holds the turn

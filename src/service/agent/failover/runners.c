@@ -173,7 +173,7 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
             actor_config_voters(group->settings->config) > 0 ? ACTOR_VOTING_WAIT_NS : 0,
         .is_steady = group->is_steady,
         .is_enabled = agent_group_is_enabled(group),
-        .may_lead = actor_link_is_up(group->agent->link) && !group->settings->never_leads,
+        .may_lead = actor_link_is_up(group->agent->link) && !agent_group_has_never(group),
         .retains_lease = group->retains_lease,
         .optional_failures = group->optional_failures,
         .hooks_stop_ns = group->hooks_stop_ns,
@@ -588,6 +588,7 @@ bool runners_add(struct agent_group *group, const struct runner_entry *runner)
     if (state_of(group) != NULL && !runner->is_once && !was_connected) {
         service_state_add_runner(&state_of(group)->service);
     }
+    group->has_had_runner = true;
     agent_group_retain_lease(group);
     runners_set_obstacle(group, NULL);
     return true;
@@ -716,11 +717,14 @@ static void on_message(void *self, struct agent_group *group, const char *sender
 static void on_retained(void *self, struct agent_group *group, int64_t until_ns)
 {
     (void)self;
-    step_succession(group, (struct succession_input){SUCCESSION_RETAINED, .until_ns = until_ns});
-    probe(group, false, until_ns);
+    if (until_ns != 0) {
+        step_succession(group,
+                        (struct succession_input){SUCCESSION_RETAINED, .until_ns = until_ns});
+        probe(group, false, until_ns);
+    }
     for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
-        int64_t stop_ns = runner_table_stop_ns(item, until_ns);
-        if (stop_ns != 0) {
+        if (runner_table_stop_ns(item, PLACEMENT_NEVER) != 0) {
+            int64_t stop_ns = runner_table_stop_ns(item, until_ns);
             runners_send(item, json_pack("{s:s, s:s, s:f}", "event", "stopping", "group",
                                          item->group, "until", (double)stop_ns / 1e9));
         }
@@ -753,6 +757,7 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     state->placer.placement.is_retried = group->agent->settings->restarts_job;
     load_failure(state, group, has_memory);
     if (runner_table_next(&runners->table, group->settings->name, -1) >= 0) {
+        group->has_had_runner = true;
         agent_group_retain_lease(group);
     }
     runners_reconsider(group); // preemption may have to wait

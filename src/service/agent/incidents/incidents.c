@@ -657,8 +657,6 @@ static void on_disabling(void *self, struct agent_group *group, enum disable_rea
     case DISABLED_BY_DEPARTURE:
         incidents_resign(group, INCIDENT_AGENT_STOPPED, NULL);
         break;
-    case DISABLED_BY_FIRST_WAIT: // this node has not led yet
-        break;
     }
 }
 
