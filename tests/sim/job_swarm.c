@@ -23,7 +23,7 @@ enum { WORLDS = 500 };
 static const struct kind {
     const char *name;
     bool has_acks, has_presence, is_strict, is_declared, is_predicted, has_orders, is_move;
-    bool has_commands, holds;
+    bool has_commands;
     enum takeover takeover;
 } kinds[] = {
     {.name = "udp"},
@@ -55,12 +55,6 @@ static const struct kind {
      .has_orders = true,
      .is_move = true},
     {.name = "commands", .is_declared = true, .has_orders = true, .has_commands = true},
-    {.name = "hold", .has_acks = true, .has_presence = true, .holds = true},
-    {.name = "service-hold",
-     .has_acks = true,
-     .has_presence = true,
-     .is_declared = true,
-     .holds = true},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds, SEED_STRIDE = 10 }; // a new kind keeps the seeds
@@ -94,7 +88,6 @@ static struct job_verdict play(const struct kind *kind, uint64_t seed, FILE *tra
                                 .has_acks = kind->has_acks,
                                 .has_presence = kind->has_presence,
                                 .takeover = kind->takeover,
-                                .holds = kind->holds,
                                 .is_declared = kind->is_declared,
                                 .election_ns = NS_PER_S,
                                 .trace = trace};

@@ -879,22 +879,36 @@ static void i25_leader_that_cannot_send_stays_beside_its_successor(bool broken)
     lead_steadily(0);
 }
 
-// A presence notification has allowed the successor to begin.
+// The leader's lease has ended while it was frozen. It must not renew that lease when it wakes.
 static void i17_woken_leader_keeps_its_role(bool broken)
 {
     begin_steady();
-    lead_steadily(0);
+    report(0, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(3), .epoch = -1});
     world_freeze(w, 0);
     observe(WORLD_FROZEN, 0, NULL);
-    advance(0.01);
-    referee_observe(referee, &(struct world_event){WORLD_NOTIFIED_GONE, now_ns, 1, NULL, 0});
+    advance(3.1);
     lead_steadily(1);
     advance(1);
     world_thaw(w, 0);
     observe(WORLD_THAWED, 0, NULL);
-    if (!broken) {
+    if (broken) {
+        report(0, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(3), .epoch = -1});
+    } else {
         report_plain(0, EVENT_UNSTEADY);
     }
+    advance(0.1);
+}
+
+static void i17_successor_believes_a_presence_notification(bool broken)
+{
+    begin_steady();
+    report(0, &(struct event){.type = EVENT_STEADY, .until_ns = now_ns + ns(3), .epoch = -1});
+    world_freeze(w, 0);
+    observe(WORLD_FROZEN, 0, NULL);
+    advance(0.01);
+    referee_observe(referee, &(struct world_event){WORLD_NOTIFIED_GONE, now_ns, 1, NULL, 0});
+    advance(broken ? 1.5 : 3);
+    lead_steadily(1);
     advance(0.1);
 }
 
@@ -1374,6 +1388,7 @@ static const struct {
     {INVARIANT_I16, i16_nodes_keep_different_parameters},
     {INVARIANT_I17, i17_two_steady_leaders_overlap},
     {INVARIANT_I17, i17_woken_leader_keeps_its_role},
+    {INVARIANT_I17, i17_successor_believes_a_presence_notification},
     {INVARIANT_I17, i17_overlap_outlasts_the_tolerated_time},
     {INVARIANT_I17, i17_successor_begins_within_the_lease_of_a_frozen_leader},
     {INVARIANT_I19, i19_group_stays_without_a_steady_leader},

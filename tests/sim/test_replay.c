@@ -145,6 +145,8 @@ static void run_scenario(int turns)
     step((struct input){.type = INPUT_HAND_OVER_TURN, .name = name_of("a")}, NULL);
     step((struct input){.type = INPUT_PEER_ASKED, .name = name_of("b")}, NULL);
     step((struct input){.type = INPUT_PEER_GONE, .peer = {name_of("b"), 9}}, NULL);
+    step((struct input){.type = INPUT_LOST, .sent_ns = 1234}, NULL);
+    step((struct input){.type = INPUT_STATED_LEASE, .span_ns = 20 * NS_PER_S}, NULL);
     step((struct input){.type = INPUT_DRAINED}, NULL);
     advance(30 * NS_PER_S);
     step((struct input){.type = INPUT_LINK_DOWN}, NULL);
@@ -208,6 +210,8 @@ TEST(replay_reaches_the_recorded_decisions)
     ck_assert(dump_record());
     ck_assert_msg(replay_changed(NULL, NULL) == REPLAY_SAME, "%s", output);
     ck_assert_ptr_nonnull(strstr(output, "m in group g: "));
+    ck_assert_ptr_nonnull(strstr(output, " < lost sent_ns=1234\n"));
+    ck_assert_ptr_nonnull(strstr(output, " < stated-lease span_ns=20000000000\n"));
     ck_assert_ptr_nonnull(strstr(output, " < b ping b a\n"));
     ck_assert_ptr_nonnull(strstr(output, " tag slot="));
 }
@@ -280,6 +284,23 @@ TEST(a_record_of_other_rules_is_printed_in_full, .loops = COUNT(foreign))
     ck_assert_int_eq(replay_changed(foreign[_i][0], foreign[_i][1]), REPLAY_UNREADABLE);
 }
 
+CASE("O1: records of earlier releases");
+
+// Release 0.13.0 has that input, and another layout of the state.
+TEST(record_with_the_input_missing_is_printed_in_full)
+{
+    run_scenario(3);
+    ck_assert(dump_record());
+    overwrite("{\"record\": \"0", "{\"record\": \"X");
+    strstr(text, "\"form\": \"")[strlen("\"form\": \"")] = 'x';
+    ck_assert_int_eq(replay_changed("\"input\": \"gone\"", "\"input\": \"missing\""),
+                     REPLAY_DIFFERS);
+    ck_assert_ptr_nonnull(strstr(output, " < missing incarnation=9 b\n"));
+    ck_assert_ptr_nonnull(strstr(output, " < stop\n")); // the last input
+}
+
+CASE("invalid records");
+
 // Replacements that make the record invalid, each with a part of the expected message.
 static const struct {
     const char *from, *to, *error;
@@ -302,6 +323,8 @@ static const struct {
     {"\"node\": \"b\", \"did\"", "\"node\": \"b/\", \"did\"", "invalid node name"},
     {"\"cycle_ns\": ", "\"cycle_ns\": -", "invalid parameters input: "},
     {"\"span_ns\": ", "\"span_ns\": -", "0 to 604800 s"},
+    {"\"stated-lease\", \"span_ns\": ", "\"stated-lease\", \"span_ns\": -",
+     "invalid stated-lease input"},
     {"\"draws\": [", "\"draws\": [1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,", "at most 16 numbers"},
     {"\"did\": [", "\"did\": [1, ", "\"did\" must contain only strings"},
     {"\"did\"", "\"done\"", "\"did\" must be a list"},

@@ -57,12 +57,12 @@ TEST(takeover_stays_within_the_promised_bound, .loops = 4)
 {
     bool is_notified = _i % 2 == 1, is_steady = _i >= 2;
     const struct params *params = &plan.params;
-    int64_t promised_ns =
-        is_steady     ? is_notified
-                            ? failover_bound_killed_ns(params, params->gap_ns)
-                            : failover_bound_silent_ns(params, 2 * params->gap_ns, params->gap_ns)
-            : is_notified ? failover_bound_notified_turn_ns(params)
-                      : failover_bound_turn_ns(params, params->gap_ns);
+    int64_t promised_ns = failover_bound_turn_ns(params, params->gap_ns);
+    if (is_steady) {
+        promised_ns = failover_bound_silent_ns(params, 2 * params->gap_ns, params->gap_ns);
+    } else if (is_notified) {
+        promised_ns = failover_bound_notified_turn_ns(params);
+    }
     plan.nodes = 5;
     plan.cycles = 3000;
     plan.latency.max_ns = params->gap_ns * 9 / 10;

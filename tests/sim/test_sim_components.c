@@ -189,7 +189,7 @@ TEST(delayed_link_up_changes_no_limit_of_the_link)
 
 TEST(presence_notification_names_its_peer)
 {
-    const enum input_type types[] = {INPUT_PEER_PRESENT, INPUT_PEER_MISSING, INPUT_PEER_GONE};
+    const enum input_type types[] = {INPUT_PEER_PRESENT, INPUT_PEER_GONE};
     const struct peer peer = {name_of("a"), 7};
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
         struct sim_packet *packet = sim_packet_new_presence(&peer, types[i]);

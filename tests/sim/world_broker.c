@@ -24,10 +24,11 @@ static bool is_receiving(const struct member *member)
 
 static void send_will_now(struct world *w, int about)
 {
-    enum input_type type = network_take_will(w, about);
+    w->nodes[about].record = 0;
     for (int to = 0; to < w->count; to++) {
         if (to != about && is_receiving(&w->nodes[to])) {
-            struct input will = {.type = type, .peer.name = name_of(w->nodes[about].name)};
+            struct input will = {.type = INPUT_PEER_GONE,
+                                 .peer.name = name_of(w->nodes[about].name)};
             sim_records_receive(w, to, &will, world_input);
             world_input(w, to, will);
         }

@@ -27,11 +27,6 @@ struct episode {
     bool is_lost[JOB_HOSTS_MAX][JOB_HOSTS_MAX]; // the messages from one host to another
 };
 
-static bool is_prompt(const struct episode_plan *plan)
-{
-    return plan->has_presence && plan->takeover == TAKEOVER_AT_ONCE && !plan->holds;
-}
-
 struct job_rules episode_rules(const struct episode_plan *plan, int64_t grace_ns)
 {
     const struct params *params = &plan->params;
@@ -45,14 +40,13 @@ struct job_rules episode_rules(const struct episode_plan *plan, int64_t grace_ns
                               .is_strict = plan->strict != NULL,
                               .has_preemption = plan->has_preemption};
     if (rules.is_strict) {
-        rules.killed_ns = rules.silent_ns = rules.orderly_ns = 3 * plan->election_ns;
+        rules.silent_ns = rules.orderly_ns = 3 * plan->election_ns;
         rules.lease_ns = plan->election_ns * 9 / 10;
         return rules;
     }
     rules.lease_ns = lease_ns;
     rules.orderly_ns = failover_bound_killed_ns(params, gap_ns / 4);
     rules.silent_ns = failover_bound_silent_ns(params, lease_ns, gap_ns / 4);
-    rules.killed_ns = is_prompt(plan) ? rules.orderly_ns : rules.silent_ns;
     rules.tolerated_ns = gap_ns * 4 / 3;
     rules.may_split = !plan->has_acks;
     return rules;
@@ -74,7 +68,6 @@ struct world_config episode_world(const struct episode_plan *plan, struct prng *
                                            .latency = latency,
                                            .silence_ns = keepalive_ns * 3 / 2},
                                  .takeover = plan->takeover,
-                                 .holds = plan->holds,
                                  .has_roster = true};
 }
 
@@ -133,31 +126,10 @@ static void pass(struct episode *e, int64_t span_ns)
     fleet_run(e->fleet, fleet_now_ns(e->fleet) + span_ns);
 }
 
-static bool has_any(const struct episode *e, enum fault fault, int host, const enum fault faults[])
+// A declared service that is frozen keeps the role on purpose.
+static bool is_beyond_limits(const struct episode *e, enum fault fault)
 {
-    bool has = false;
-    for (int i = 0; faults[i] != FAULTS; i++) {
-        has |= fault == faults[i] || fleet_has_fault(e->fleet, faults[i], host);
-    }
-    return has;
-}
-
-// A suspended runner does not learn that its agent's connection has closed, nor a frozen one that
-// its agent has ended, while presence notifications let a successor start early.
-// doc/failover/failures.md lists that among the limits. A declared service that is frozen keeps the
-// role on purpose.
-static bool is_beyond_limits(const struct episode *e, enum fault fault, int host)
-{
-    static const enum fault closings[] = {FAULT_CUT, FAULT_LINK_DOWN, FAULTS};
-    static const enum fault endings[] = {FAULT_KILL_AGENT, FAULTS};
-    static const enum fault suspensions[] = {FAULT_SUSPEND, FAULT_FREEZE, FAULTS};
-    static const enum fault freezes[] = {FAULT_FREEZE, FAULTS};
-    if (fault == FAULT_FREEZE && e->plan->is_declared) {
-        return true;
-    }
-    return is_prompt(e->plan) &&
-           ((has_any(e, fault, host, closings) && has_any(e, fault, host, suspensions)) ||
-            (has_any(e, fault, host, endings) && has_any(e, fault, host, freezes)));
+    return fault == FAULT_FREEZE && e->plan->is_declared;
 }
 
 static int draw_part(struct episode *e, enum fault fault)
@@ -172,7 +144,7 @@ static void inject(struct episode *e, enum fault fault, int host, int64_t span_n
     if (fault == FAULT_HAND_OVER) {
         int successor = draw_below(e, e->plan->hosts);
         fleet_hand_over(e->fleet, host, successor != host ? successor : NO_HOST);
-    } else if (!is_beyond_limits(e, fault, host)) {
+    } else if (!is_beyond_limits(e, fault)) {
         fleet_inject_part(e->fleet, fault, host, draw_part(e, fault), span_ns);
         e->repaired_ns = MAX(e->repaired_ns, fleet_now_ns(e->fleet) + span_ns);
     }

@@ -14,7 +14,6 @@ struct episode_plan {
     bool has_acks;     // a broker acknowledges packets
     bool has_presence; // the transport sends presence notifications
     enum takeover takeover;
-    bool holds;
     bool has_preemption; // the first host has the highest priority, and `preempt`
     bool has_companion;
     bool is_declared; // as in struct fleet_config

@@ -156,9 +156,7 @@ int64_t job_bound_ns(const struct job_rules *rules, enum fault fault)
     }
     bool is_silent = fault == FAULT_POWER || fault == FAULT_PAUSE || fault == FAULT_STALL ||
                      fault == FAULT_SUSPEND || fault == FAULT_CUT || fault == FAULT_LINK_DOWN;
-    return is_silent                   ? rules->silent_ns
-           : fault == FAULT_KILL_AGENT ? rules->killed_ns
-                                       : rules->orderly_ns;
+    return is_silent || fault == FAULT_KILL_AGENT ? rules->silent_ns : rules->orderly_ns;
 }
 
 // A host whose runner is suspended may get the role. Its agent notices that only when the start is

@@ -33,7 +33,7 @@ struct job_rules {
     int hosts;
     int64_t gap_ns, cycle_ns, grace_ns, lease_ns;
     // The failover bounds that `actord --check` prints.
-    int64_t killed_ns, silent_ns, orderly_ns;
+    int64_t silent_ns, orderly_ns;
     int64_t tolerated_ns; // the longest stall that must not stop the job; 0: none is promised
     int64_t confirm_ns;   // the time in which a runner must report its start
     bool is_strict;

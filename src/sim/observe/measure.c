@@ -122,7 +122,6 @@ static uint64_t message_bytes(const struct message *m)
                (uint64_t)params_float_bytes((double)m->params.cycle_ns / 1e9) + 1 + 4 +
                (uint64_t)params_float_bytes((double)m->params.gap_ns / 1e9) + 1 + 7 + 8 + 8 + 2 +
                10 + 15 + (m->epoch > 0 ? 15 : 0) + (m->unready ? 7 : 0) + (m->left ? 6 : 0) +
-               (m->resigns ? 8 : 0) +
                (m->successor.len > 0 ? 5 + text_bytes(m->successor.len) : 0) +
                (m->follows.len > 0 ? 8 + text_bytes(m->follows.len) : 0) +
                preference_bytes(&m->preference) + (m->away_s > 0 ? 5 + header_bytes(m->away_s) : 0);

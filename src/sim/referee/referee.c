@@ -257,7 +257,6 @@ static void reset_node(struct referee *r, int node)
         .drain_start_ns = node_state->drain_start_ns,
         .settled_ns = node_state->settled_ns,
         .began_ns = node_state->began_ns,
-        .gone_ns = node_state->gone_ns,
         .former_met_ns = node_state->met_ns > node_state->former_met_ns ? node_state->met_ns
                                                                         : node_state->former_met_ns,
         .promised_ns = node_state->promised_ns,

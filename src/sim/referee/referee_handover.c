@@ -105,9 +105,6 @@ void observe_vers(struct referee *r, int node, const struct message *vers)
 
 void observe_gone_notification(struct referee *r, int node, int about)
 {
-    if (about != NOBODY) {
-        r->nodes[about].gone_ns = r->now_ns;
-    }
     if (about >= 0 && partition_of(r, about)->handover.holder == about &&
         r->nodes[node].notified_ns == NEVER) {
         r->nodes[node].notified_ns = r->now_ns;

@@ -63,7 +63,6 @@ struct node_state {
     int64_t linked_ns;  // when the node last connected to the network
     int64_t frozen_ns, thawed_ns;
     int64_t left_ns;    // when a peer last reported that this node left
-    int64_t gone_ns;    // when a peer was last notified that this node is gone, or 0
     int64_t touched_ns; // when the simulation last injected a fault or an action on this node
     // When the node lost its shard index and began to stop the work for that index; NEVER if no
     // such work is left.

@@ -51,19 +51,13 @@ static bool counts(const struct referee *r, int node)
 }
 
 // Returns whether `successor` must still wait for the lease of the previous leader `old` to expire.
-// It need not wait if `old` was reported as gone (rule L6), or if it could not know of the lease.
-// The latter applies if it joined after the last renewal and the lease is longer than the two gaps
-// that every new node waits (rule L1).
 static bool is_owed_time(const struct referee *r, int old, int successor)
 {
     const struct node_state *node_state = &r->nodes[old];
     int64_t sent_ns = node_state->reported_ns - gaps_ns(r, 10);
-    bool is_known = lease_ns(r) <= gaps_ns(r, 20) || was_linked_before(r, successor, sent_ns);
-    bool is_reported =
-        node_state->gone_ns != 0 && node_state->gone_ns >= node_state->reported_ns - gaps_ns(r, 30);
-    return node_state->promised_ns > r->now_ns && is_known && !is_reported &&
-           node_state->at == r->nodes[successor].at && has_met(r, old, sent_ns) &&
-           sent_ns >= node_state->former_met_ns && has_met(r, successor, sent_ns);
+    return node_state->promised_ns > r->now_ns && node_state->at == r->nodes[successor].at &&
+           has_met(r, old, sent_ns) && sent_ns >= node_state->former_met_ns &&
+           has_met(r, successor, sent_ns);
 }
 
 static void check_until(struct referee *r, int successor)
@@ -212,9 +206,6 @@ static void check_incumbent(struct referee *r, int leader)
     int64_t since_ns = earliest(both_ns, r->nodes[returned].touched_ns) - acquaintance_ns(r);
     if (!is_calm_since(r, leader, since_ns) || !is_present(r, leader)) {
         return;
-    }
-    if (r->nodes[leader].gone_ns >= since_ns) {
-        return; // a late notification may force it out (rule L6)
     }
     int witnesses = 0, silent_members = 1;
     for (int i = 0; i < r->node_count; i++) {

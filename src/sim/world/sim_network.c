@@ -125,11 +125,11 @@ static int64_t random_presence_latency(struct world *w, int about, int to)
     return prng_between(&w->prng, hints->latency.min_ns, hints->latency.max_ns);
 }
 
-static void queue_notification(struct world *w, int about, int to, enum input_type type,
-                               int64_t queued_ns)
+void network_notify_presence(struct world *w, int about, int to, bool is_present, int64_t queued_ns)
 {
     struct member *member = &w->nodes[to];
-    *notified(w, about, to) = type == INPUT_PEER_PRESENT;
+    enum input_type type = is_present ? INPUT_PEER_PRESENT : INPUT_PEER_GONE;
+    *notified(w, about, to) = is_present;
     int64_t latency_ns = random_presence_latency(w, about, to);
     if (latency_ns < 0) {
         return;
@@ -141,33 +141,14 @@ static void queue_notification(struct world *w, int about, int to, enum input_ty
                                                    .incarnation = member->incarnation});
 }
 
-void network_notify_presence(struct world *w, int about, int to, bool is_present, int64_t queued_ns)
-{
-    queue_notification(w, about, to, is_present ? INPUT_PEER_PRESENT : INPUT_PEER_GONE, queued_ns);
-}
-
-enum input_type network_take_will(struct world *w, int index)
-{
-    if (w->nodes[index].holds) {
-        return INPUT_PEER_MISSING; // the will `closed` is not retained (rule L6)
-    }
-    w->nodes[index].record = 0;
-    return INPUT_PEER_GONE;
-}
-
 void network_publish_record(struct world *w, int index, bool is_present)
 {
     struct member *member = &w->nodes[index];
-    enum input_type type = INPUT_PEER_PRESENT;
-    if (is_present) {
-        member->record = member->nonce;
-    } else {
-        type = network_take_will(w, index);
-    }
+    member->record = is_present ? member->nonce : 0;
     for (int to = 0; to < w->count; to++) {
         const struct member *peer = &w->nodes[to];
         if (to != index && is_connected(peer) && peer->partition == member->partition) {
-            queue_notification(w, index, to, type, 0);
+            network_notify_presence(w, index, to, is_present, 0);
         }
     }
 }

@@ -18,8 +18,6 @@ void network_broadcast(struct world *w, int from, int partition, const struct me
 // Queues one presence notification, which may be lost (rule H1).
 void network_notify_presence(struct world *w, int about, int to, bool is_present,
                              int64_t queued_ns);
-// Applies the node's will to its record, and returns the input that the will is to other nodes.
-enum input_type network_take_will(struct world *w, int index);
 // Publishes or clears the node's presence record.
 void network_publish_record(struct world *w, int index, bool is_present);
 // Tells the peers that a node has connected or disconnected, and tells a newly connected node which

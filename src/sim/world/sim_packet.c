@@ -171,7 +171,7 @@ void sim_packet_unref(struct sim_packet *packet)
 
 static bool is_presence(enum input_type type)
 {
-    return type == INPUT_PEER_PRESENT || type == INPUT_PEER_MISSING || type == INPUT_PEER_GONE;
+    return type == INPUT_PEER_PRESENT || type == INPUT_PEER_GONE;
 }
 
 struct input sim_packet_input(const struct sim_packet *packet)

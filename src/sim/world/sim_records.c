@@ -112,7 +112,7 @@ bool sim_records_receive(struct world *w, int index, struct input *input, sim_re
         request_missing(w, index, input->message);
     } else if (input->type == INPUT_PEER_ASKED) {
         receive_question(w, index, input->name);
-    } else if (input->type == INPUT_PEER_GONE || input->type == INPUT_PEER_MISSING) {
+    } else if (input->type == INPUT_PEER_GONE) {
         struct known_record *known = &w->nodes[index].known[world_find(w, input->peer.name)];
         input->peer.incarnation = known->is_outdated ? 0 : known->nonce; // a will has no nonce
         *known = (struct known_record){0};

@@ -338,8 +338,7 @@ int world_add(struct world *w, const char *name, int value)
         w->nodes = xreallocarray(w->nodes, (size_t)w->capacity, sizeof *w->nodes);
     }
     struct member *member = &w->nodes[w->count];
-    *member = (struct member){
-        .enabled = true, .timer_ns = NEVER, .params = w->config.params, .holds = w->config.holds};
+    *member = (struct member){.enabled = true, .timer_ns = NEVER, .params = w->config.params};
     snprintf(member->name, sizeof member->name, "%s", name);
     if (w->config.skew_ppm > 0) {
         member->skew_ppm = (int)prng_between(&w->prng, -w->config.skew_ppm, w->config.skew_ppm);
@@ -372,11 +371,6 @@ void world_set_preference(struct world *w, int index, struct preference preferen
 void world_set_minimal(struct world *w, int index, bool is_minimal)
 {
     w->nodes[index].is_minimal = is_minimal;
-}
-
-void world_set_hold(struct world *w, int index, bool holds)
-{
-    w->nodes[index].holds = holds;
 }
 
 void world_set_ask_after(struct world *w, int index, int64_t ask_after_ns)
@@ -460,7 +454,6 @@ void world_start(struct world *w, int index)
         .misses_crashes = kind.misses_crashes,
         .asking = silence_policy(&kind, member->ask_after_ns),
         .takeover = w->config.takeover,
-        .holds = member->holds,
         .steady_lease_ns = w->config.steady_lease_ns > 0 ? w->config.steady_lease_ns : 1,
         .has_roster = w->config.has_roster && !member->is_firmware,
         .is_minimal = member->is_minimal,

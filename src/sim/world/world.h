@@ -127,7 +127,6 @@ struct world_config {
     bool denies_questions;  // the broker drops questions about records (rule H4)
     bool manual_presence;   // world_notify_presence() may be called
     enum takeover takeover; // when a node may take over from a leader that is gone (rule H2)
-    bool holds;             // the nodes have `hold` (rules L1, L6, L9)
     bool has_roster;        // nodes publish member lists (rule S1)
     // how long membership must be stable before shard indexes are assigned (rule S1)
     int64_t settle_ns;
@@ -192,8 +191,6 @@ void world_set_skew(struct world *world, int node,
 void world_set_initial_params(struct world *world, int node, const struct params *params);
 // Gives the node the minimal profile, from its next start on (rule S9).
 void world_set_minimal(struct world *world, int node, bool is_minimal);
-// Overrides the world's `holds` for this node. Call while the node is not running.
-void world_set_hold(struct world *world, int node, bool holds);
 // Sets the node's `ask-after` from its next start on: 0 for the default, or NEVER (rule H6).
 void world_set_ask_after(struct world *world, int node, int64_t ask_after_ns);
 // Gives the node a keepalive of its own from its next start on, which its presence record has.

@@ -65,7 +65,7 @@ struct member {
     struct params params; // used at the next start
     int64_t ask_after_ns;
     int64_t keepalive_ns, silence_ns; // 0: those of the world
-    bool is_minimal, holds, is_firmware, misses_questions, has_index;
+    bool is_minimal, is_firmware, misses_questions, has_index;
     uint64_t drain_id; // how often the node has lost its shard index (rule S4)
     bool enabled, frozen, cut, stalled, send_only, receive_only, up;
     int partition, part;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Groups with `hold` on a broker. Each node has a command, which the runner's real rules start and
-// stop. The referee excuses no overlap, neither of two roles nor of two commands.
+// Groups on a broker through outages. Each node has a command, which the runner's real rules start
+// and stop. The referee excuses no overlap, neither of two roles nor of two commands.
 
 #include "ctl/role/role.h"
 #include "harness/test.h"
@@ -183,7 +183,6 @@ static void open_world(const struct plan *plan, uint64_t seed, int count)
                                .records = plan->is_serf ? RECORDS_NONE : RECORDS_RETAINED,
                                .misses_crashes = plan->is_serf,
                                .has_roster = true,
-                               .holds = true,
                                .watch = watch});
     for (int i = 0; i < count; i++) {
         char name[16];
@@ -193,10 +192,9 @@ static void open_world(const struct plan *plan, uint64_t seed, int count)
 }
 
 // Node 0 leads, and the standby 1 has heard it. The seed also chooses the phase of the heartbeats.
-static void open_pair(const struct plan *plan, uint64_t seed, bool standby_holds)
+static void open_pair(const struct plan *plan, uint64_t seed)
 {
     open_world(plan, seed, 2);
-    world_set_hold(world, 1, standby_holds);
     world_start(world, 0);
     await_start(30 * NS_PER_S);
     world_start(world, 1);
@@ -222,11 +220,11 @@ static void close_world(void)
 enum { PHASES = 16 }; // steps of 0.3 s cover the 4.5 s between two heartbeats
 
 FIXTURE(.tear_down = close_world, .timeout_s = TEST_NO_TIMEOUT);
-CASE("L1: hold");
+CASE("L1: the first wait");
 
 TEST(newcomer_waits_for_a_silent_leader, .loops = 2 * PHASES)
 {
-    open_pair(&line, (uint64_t)_i / 2, true);
+    open_pair(&line, (uint64_t)_i / 2);
     world_stop(world, 1);
     world_cut(world, 0, true);
     world_set_keepalive(world, 1, (_i % 2 == 0 ? 120 : 5) * NS_PER_S, 0);
@@ -247,47 +245,40 @@ TEST(newcomer_that_hears_the_leader_can_succeed_it)
     await_start(GAP_NS);
 }
 
+// The votes exclude a silent leader, so voters do not wait for their lease.
 TEST(voters_keep_their_rules)
 {
-    int64_t waited_ns[2];
-    for (int holds = 0; holds < 2; holds++) {
-        open_world(&line, 1, 3);
-        for (int i = 0; i < 3; i++) {
-            world_set_hold(world, i, holds == 1);
-            world_set_voters(world, i, 3);
-            world_start(world, i);
-        }
-        waited_ns[holds] = await_start(30 * NS_PER_S);
-        ck_assert_int_eq(trial.commands[running()].role.notice_ns, 0);
-        if (holds == 0) {
-            close_world();
-        }
+    open_world(&line, 1, 3);
+    for (int i = 0; i < 3; i++) {
+        world_set_voters(world, i, 3);
+        world_start(world, i);
     }
-    ck_assert_int_eq(waited_ns[1], waited_ns[0]);
+    await_start(4 * GAP_NS);
+    ck_assert_int_eq(trial.commands[running()].role.notice_ns, 0);
 }
 
-CASE("L6: hold");
+CASE("L6: reports that a leader is gone");
 
-TEST(will_of_a_holder_ends_no_wait, .loops = PHASES)
+TEST(will_of_the_leader_ends_no_wait, .loops = PHASES)
 {
-    open_pair(&line, (uint64_t)_i, false);
+    open_pair(&line, (uint64_t)_i);
     world_close_at_broker(world, 0);
     await_start(10 * NS_PER_S + 2 * GAP_NS);
 }
 
-TEST(holder_ignores_a_cleared_record, .loops = PHASES)
+TEST(cleared_record_ends_no_wait, .loops = PHASES)
 {
-    open_pair(&line, (uint64_t)_i, true);
+    open_pair(&line, (uint64_t)_i);
     world_cut(world, 0, true);
     world_notify_presence(world, 0, 1, false);
     await_start(10 * NS_PER_S + 2 * GAP_NS);
 }
 
-CASE("L9: hold");
+CASE("L9: outages");
 
 TEST(command_outlasts_a_short_outage, .loops = 2 * PHASES)
 {
-    open_pair(&line, (uint64_t)_i / 2, true);
+    open_pair(&line, (uint64_t)_i / 2);
     restart_broker(2 * NS_PER_S, _i % 2 == 0, false);
     run_for(30 * NS_PER_S);
     ck_assert_int_eq(trial.starts, 1);
@@ -298,7 +289,7 @@ TEST(short_grace_leaves_more_time_for_an_outage, .loops = PHASES)
 {
     struct plan plan = line;
     plan.grace_ns = GAP_NS;
-    open_pair(&plan, (uint64_t)_i, true);
+    open_pair(&plan, (uint64_t)_i);
     restart_broker(3500 * NS_PER_MS, false, false);
     run_for(30 * NS_PER_S);
     ck_assert_int_eq(trial.terms, 0);
@@ -308,7 +299,7 @@ TEST(command_gets_its_grace_in_a_long_outage, .loops = PHASES)
 {
     struct plan plan = line;
     plan.grace_ns = 3 * NS_PER_S;
-    open_pair(&plan, (uint64_t)_i, true);
+    open_pair(&plan, (uint64_t)_i);
     world_link(world, 0, false);
     await_start(10 * NS_PER_S + 2 * GAP_NS);
     const struct command *first = &trial.commands[0];
@@ -319,7 +310,7 @@ TEST(command_that_stops_at_once_stays_down_during_the_outage, .loops = PHASES)
 {
     struct plan plan = line;
     plan.stop_ns = 0;
-    open_pair(&plan, (uint64_t)_i, true);
+    open_pair(&plan, (uint64_t)_i);
     world_restart_broker(world, false, true);
     run_for(30 * NS_PER_S);
     ck_assert_int_eq(trial.starts, 1);
@@ -332,7 +323,7 @@ TEST(long_grace_stops_no_healthy_command, .loops = 4 * 4)
     struct plan plan = line;
     plan.lease_s = leases_s[_i / 4];
     plan.keepalive_s = keepalives_s[_i % 4];
-    open_pair(&plan, 1, true);
+    open_pair(&plan, 1);
     run_for(100 * NS_PER_S);
     ck_assert_int_eq(trial.starts, 1);
     ck_assert_int_eq(trial.terms, 0);
@@ -342,7 +333,7 @@ TEST(leader_stops_when_its_serf_agent_restarts)
 {
     struct plan plan = line;
     plan.is_serf = true;
-    open_pair(&plan, 1, true);
+    open_pair(&plan, 1);
     world_link(world, 0, false);
     ck_assert(!trial.commands[0].role.is_held);
 }
