@@ -369,9 +369,10 @@ TEST(may_act_requires_all_given_roles_and_valid_arguments)
     ck_assert(!actor_may_act(first, ACTOR_ROLE_TURN | ACTOR_ROLE_INDEX, 0)); // no index yet
     advance_clock(60 * S);
     ck_assert(actor_may_act(first, ACTOR_ROLE_STEADY | ACTOR_ROLE_INDEX, 0));
-    // The default lease must always leave at least 10 s, as it did in release 0.2.0.
+    // The default lease of 10 s must always leave at least 5 s.
     for (int second = 0; second < 30; second++) {
-        ck_assert(actor_may_act(first, ACTOR_ROLE_STEADY, 10 * S));
+        ck_assert(actor_may_act(first, ACTOR_ROLE_STEADY, 5 * S));
+        ck_assert(!actor_may_act(first, ACTOR_ROLE_STEADY, 10 * S));
         advance_clock(S);
     }
     ck_assert(!actor_may_act(first, 0, 0));

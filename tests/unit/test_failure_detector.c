@@ -11,6 +11,7 @@
 // An outsider is a node that is not on the ring. A member expires when m drops it because of its
 // silence. A Python node runs the Python library asyncactor instead of actord, and has no nonce.
 
+#include "core/base/engine_state.h"
 #include "harness/test.h"
 #include "script.h"
 
@@ -680,22 +681,23 @@ TEST(j2_left_from_a_process_of_the_same_name_does_not_end_the_turn)
     ck_assert(is_tagged(s));
 }
 
-// --- O1: nodes with an older protocol version --------------------------------------------------
+// --- O1: protocol versions ---------------------------------------------------------------------
 
-CASE("O1: unsupported releases");
+CASE("O1: protocol versions");
 
-// Release 0.2.0 sends protocol version 3, and earlier releases send a lower version or none.
-TEST(o1_old_release_is_logged_once, .loops = 4)
+static uint32_t rules_of(const char *name)
 {
-    const uint32_t rules = (uint32_t)_i;
+    const struct nodes *nodes = &script_engine(s)->nodes;
+    return nodes_get(nodes, nodes_find(nodes, name_of(name)))->rules;
+}
+
+TEST(o1_version_follows_the_newest_vers)
+{
     given_alone_at(8);
-    hear_older(s, "o", rules);
-    expect(s, "8.000   O1: o\n"
-              "8.000 join o new\n");
-    hear_older(s, "o", rules);
-    hear_vers(s, "n", 6);
-    expect(s, "8.000 join n new\n");
-    hear_vers(s, "o", 7); // upgraded, and then downgraded
-    hear_older(s, "o", rules);
-    expect(s, "8.000   O1: o\n");
+    hear_init(s, "o");
+    ck_assert_uint_eq(rules_of("o"), 0);
+    hear_rules(s, "o", RULES_CURRENT + 1);
+    ck_assert_uint_eq(rules_of("o"), RULES_CURRENT + 1);
+    hear_rules(s, "o", RULES_CURRENT);
+    ck_assert_uint_eq(rules_of("o"), RULES_CURRENT);
 }

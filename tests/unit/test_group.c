@@ -155,6 +155,7 @@ static void (*on_settling)(void);
 static int64_t until_ns;    // actor_settled_until() in the callback of `settled`
 static uint32_t members;    // from the last `slot` event
 static int no_ack_warnings; // log lines about a turn that was not acknowledged
+static int lease_warnings;  // and about a leader's other lease
 
 static void log_event(const struct actor_event *event)
 {
@@ -191,13 +192,14 @@ static void on_log(void *context, enum actor_log_level level, const char *line)
     (void)context;
     (void)level;
     no_ack_warnings += strstr(line, "no acknowledgement from the link") != NULL;
+    lease_warnings += strstr(line, "give all hosts the same lease") != NULL;
 }
 
 static void set_up(void)
 {
     struct actor_link_config *link_config = actor_link_config_new();
     logging_transport.proves = false;
-    no_ack_warnings = 0;
+    no_ack_warnings = lease_warnings = 0;
     actor_link_config_set_log(link_config, ACTOR_LOG_WARNING, on_log, NULL);
     ck_assert_int_eq(actor_link_config_set_transport(link_config, &logging_transport), ACTOR_OK);
     ck_assert_int_eq(actor_link_config_set_name(link_config, "a"), ACTOR_OK);
@@ -868,4 +870,82 @@ TEST(group_joined_in_the_link_up_callback_gets_link_up_once)
     opened.host_ops->up(opened.host);
     ck_assert_str_eq(take_log(events), "g link-up\ng settling\nh setup\nh link-up\nh settling\n");
     ck_assert_str_eq(take_log(sent), "g init\ng vers\nh init\nh vers\n");
+}
+
+// --- Unequal leases ------------------------------------------------------------------------------
+
+CASE("L1: unequal leases");
+
+static const struct leader {
+    uint32_t rules, lease_ms;
+    bool has_asked, has_own_program_asked;
+    bool is_reported;
+} leaders[] = {
+    {5, 5000, true, true, true},  {5, 20000, true, true, true},  {5, 10000, true, true, false},
+    {4, 5000, true, true, false}, {5, 5000, false, true, false}, {5, 5000, true, false, false},
+};
+
+// Joins with the default lease of 10 s, and introduces b.
+static void join_beside(const struct leader *leader)
+{
+    struct message vers = vers_of_b();
+    vers.rules = leader->rules;
+    join_and_connect();
+    if (leader->has_own_program_asked) {
+        actor_may_act(actor, ACTOR_ROLE_STEADY, 0);
+    }
+    receive("g", &vers);
+}
+
+// Receives a heartbeat of b each second.
+static void follow(const struct leader *leader, uint32_t seconds)
+{
+    static int64_t seq;
+    struct message heartbeat = {.type = MESSAGE_BEAT, .node = name_of("b"), .nonce = 7, .epoch = 1};
+    heartbeat.lease.for_ms = leader->lease_ms;
+    heartbeat.lease.work = leader->has_asked;
+    for (uint32_t i = 0; i < seconds; i++) {
+        ahead_ns += S;
+        heartbeat.lease.seq = ++seq;
+        receive("g/@", &heartbeat);
+        actor_link_dispatch(node);
+        sent[0] = events[0] = '\0';
+    }
+}
+
+TEST(other_lease_of_the_same_job_is_reported_once_it_has_lasted_for_both_leases,
+     .loops = sizeof leaders / sizeof *leaders)
+{
+    const struct leader *leader = &leaders[_i];
+    join_beside(leader);
+    follow(leader, 10 + leader->lease_ms / 1000);
+    ck_assert_int_eq(actor_unequal_lease(actor), 0);
+
+    follow(leader, 3);
+    ck_assert_int_eq(actor_unequal_lease(actor), leader->is_reported ? leader->lease_ms * MS : 0);
+    ck_assert_int_eq(lease_warnings, leader->is_reported);
+}
+
+TEST(report_ends_with_a_heartbeat_that_has_the_own_lease)
+{
+    join_beside(&leaders[0]);
+    follow(&leaders[0], 18);
+    ck_assert_int_eq(actor_unequal_lease(actor), 5 * S);
+    follow(&leaders[2], 1);
+    ck_assert_int_eq(actor_unequal_lease(actor), 0);
+}
+
+TEST(report_ends_with_the_lease_of_the_leader_and_needs_new_evidence)
+{
+    join_beside(&leaders[0]);
+    follow(&leaders[0], 18);
+    ahead_ns += 4900 * MS;
+    ck_assert_int_eq(actor_unequal_lease(actor), 5 * S);
+    ahead_ns += 200 * MS;
+    ck_assert_int_eq(actor_unequal_lease(actor), 0);
+
+    follow(&leaders[0], 15);
+    ck_assert_int_eq(actor_unequal_lease(actor), 0);
+    follow(&leaders[0], 2);
+    ck_assert_int_eq(actor_unequal_lease(actor), 5 * S);
 }

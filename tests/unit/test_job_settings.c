@@ -39,7 +39,8 @@ static const struct {
     {"-t local: -g a true", "a command goes after --"},
     {"-t local: -g -- true", "a command goes after --"},
     {"-t local: -g a --grace 5", "needs a command"},
-    {"-t local: -g a --grace 5 --", "needs a command"},
+    {"-t local: -g a --", "no command follows"},
+    {"-t local: -g a --grace 5 --", "no command follows"},
     {"-t local: -g a --restart", "needs a command"},
     {"-t local: -g a --grace 86401 -- true", "must be 0 to 86400 s"},
 };
@@ -103,14 +104,6 @@ TEST(client_of_a_container_engine_gets_a_warning, .loops = sizeof engines / size
     snprintf(line, sizeof line, "-t local: -g a -- %s", engines[_i].command);
     ck_assert(read_line(&settings, line));
     ck_assert_int_eq(settings.raw_values->warnings.count, engines[_i].is_warned);
-    settings_free(&settings);
-}
-
-TEST(bare_separator_is_no_job)
-{
-    struct settings settings;
-    ck_assert(read_line(&settings, "-g a --"));
-    ck_assert(settings.command == NULL && !settings.is_minimal);
     settings_free(&settings);
 }
 

@@ -132,6 +132,18 @@ TEST(bad_lease_is_refused_unless_beyond_the_size, .loops = 4)
     ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
 }
 
+CASE("L1: the default lease");
+
+TEST(lease_of_0_is_the_default, .loops = 2)
+{
+    const struct actor_callbacks callbacks = {.lease = _i == 0 ? 0 : 23};
+    struct actor *actor = actor_join(url, "g", "a", &callbacks);
+    ck_assert_int_eq(actor_awaited_lease(actor), (_i == 0 ? 10 : 23) * INT64_C(1000000000));
+    ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
+}
+
+CASE("the end of the short path");
+
 TEST(leaving_in_a_callback_needs_a_second_call)
 {
     self = actor_join(url, "g", "a", &(struct actor_callbacks){.join = leave_in_callback});

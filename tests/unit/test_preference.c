@@ -11,6 +11,7 @@
 #include "harness/test.h"
 #include "script.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static struct script *s;
@@ -67,6 +68,34 @@ static void given_list_with_z_first(const struct preference preferences[3])
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("S3: wishes");
+
+// z comes first in a list that lacks its preference. Its `vers` arrives not at all, before that
+// list with a higher `prefer` than a's, or after it with a lower one.
+TEST(mass_start_preempts_only_by_known_preferences, .loops = 3)
+{
+    char names[256] = "z m a";
+    at(s, 1);
+    link_up(s);
+    for (int i = 10; i < 45; i++) {
+        char name[8];
+        snprintf(name, sizeof name, "x%d", i);
+        snprintf(names + strlen(names), sizeof names - strlen(names), " %s", name);
+        hear_wish(s, name, prefers(0));
+    }
+    if (_i == 1) {
+        hear_wish(s, "z", prefers(80));
+    }
+    hear_view(s, 4, "a", false, names);
+    hear_wish(s, "a", preempts(50));
+    if (_i == 2) {
+        hear_wish(s, "z", prefers(20));
+    }
+
+    at(s, 9);
+    const char *text = transcript(s);
+    const char *view = _i == 2 ? "> view 5 by m: a z m " : "> view 4 by a: z m a ";
+    ck_assert_msg(strstr(text, view) != NULL, "%.1500s", text);
+}
 
 static const struct {
     int of_m;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tests which control groups are killed at the end of a lease. This file stands in for systemctl,
 // the bus and the kernel.
-#include "ctl/run/subprocess.h"
+#include "base/os/subprocess.h"
 #include "harness/test.h"
 #include "service/host/unit/unit_bus.h"
 #include "service/host/unit/unit_cgroup.h"

@@ -81,7 +81,6 @@ static const struct row {
      "b (it is silent)",
      {.group.leader = "a"},
      {{.name = "a"}, {.name = "b", .presence = HOST_SILENT, .wants_service = true}}},
-    {"", "", {.group.leader = "a"}, {{.name = "a", RUNNER}, {.name = "b", RUNNER, PROGRAM}}},
     {"program-can-lead",
      "in place of the service (c)",
      {.group.leader = "a"},

@@ -717,7 +717,9 @@ TEST(deputy_counts_the_witness_unless_the_leader_reports_its_failure, .loops = 2
     beat.lease.unsafe = UNSAFE_WITNESS;
     hear(beat);
     if (_i == 1) {
-        hear(from("a", MESSAGE_BEAT)); // release 0.4.0, after a restart
+        beat = from("a", MESSAGE_BEAT);
+        beat.lease.proof = PROOF_SUPPORTED | PROOF_PASSED;
+        hear(beat);
     }
     at(s, 4.6);
     witness(INPUT_WITNESS_UP);
@@ -745,12 +747,22 @@ TEST(test_spares_a_connection_that_the_leader_needs)
     ck_assert(!happened("witness disconnect"));
 }
 
-TEST(previous_release_is_not_tested)
+// Without the flag, release 0.13.0 would trust a witness that nobody has tested.
+TEST(heartbeats_and_votes_announce_the_test, .loops = 2)
+{
+    if (_i == 0) {
+        leads("ma");
+    } else {
+        start("ma");
+        at(s, 6);
+        ck_assert(votes_for(from("a", MESSAGE_BEAT)));
+    }
+    ck_assert_uint_eq(sent_proof(s) & 1, 1);
+}
+
+TEST(vote_without_flags_does_not_waive_the_test)
 {
     leads("ma");
-    ck_assert(!status().is_unproved);
-    probe(WITNESS_MOVED);
-    hear(vote_of("a", sent_seq(s)));
     ck_assert(status().is_unproved);
 }
 

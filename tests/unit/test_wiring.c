@@ -2,12 +2,14 @@
 // Tests what the library adds to the election engine: metadata, encryption, redundant transports,
 // the witness, and warnings. Up to three whole nodes with the default times share a bus in memory,
 // which has the topics of an MQTT broker. The clock and the random numbers are simulated.
+#include "asyncactor/client.h"
 #include "asyncactor/presence.h"
 #include "asyncactor/voting.h"
 #include "base/util/hash.h"
 #include "harness/test.h"
 #include "lib/group/group.h"
 #include "lib/link/link.h"
+#include "transports/transports.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -34,6 +36,8 @@ struct actor_transport {
     int bus, error; // `error`: the result of each send
     bool is_up;
     char record[2048];
+    const struct transport_lease_ops *lease_ops;
+    void *link; // their argument
 };
 
 static struct host {
@@ -181,6 +185,19 @@ const struct actor_transport_info *__wrap_actor_transport_describe(const char *u
     (void)url;
     return &info;
 }
+
+// The library gives these callbacks only to the MQTT transport.
+// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+__typeof__(transport_watch_leases) __wrap_transport_watch_leases;
+void __wrap_transport_watch_leases(const struct actor_transport_ops *port_ops,
+                                   struct actor_transport *port,
+                                   const struct transport_lease_ops *lease_ops, void *link)
+{
+    (void)port_ops;
+    port->lease_ops = lease_ops;
+    port->link = link;
+}
+// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 
 static void set_state(struct actor_transport *port, bool is_up)
 {
@@ -517,13 +534,16 @@ static const struct {
 
 TEST(program_gets_one_warning_for_a_mistake, .loops = sizeof mistakes / sizeof *mistakes)
 {
-    actor_link_config_set_agent(a->link_config, true);
+    bool is_same_job = mistakes[_i].lease_s != 10;
+    actor_link_config_set_agent(a->link_config, !is_same_job);
     actor_config_set_nodes(b->config, mistakes[_i].n_hosts / 2);
     actor_config_set_n_hosts(b->config, mistakes[_i].n_hosts);
     for (struct host *node = a; node <= b; node++) {
-        actor_link_config_set_hold(node->link_config, true);
         actor_config_set_lease(node->config, (node == a ? 10 : mistakes[_i].lease_s) * NS_PER_S);
         start(node, BROKER, node == a ? 30 : 0);
+    }
+    if (is_same_job) {
+        actor_may_act(a->actor, ACTOR_ROLE_STEADY, NS_PER_S);
     }
     if (mistakes[_i].action_s > 0) {
         actor_may_act(b->actor, ACTOR_ROLE_STEADY, mistakes[_i].action_s * NS_PER_S);
@@ -547,4 +567,219 @@ TEST(line_of_the_transport_reaches_the_log_callback_whose_request_runs_at_once)
     ck_assert_str_eq(a->warnings, "100%s\n");
     actor_link_dispatch(a->link);
     ASSERT_COUNT(a->events, "unsteady", 1);
+}
+
+// --- The lease -----------------------------------------------------------------------------------
+
+static void ask_for_the_role(struct actor *actor)
+{
+    actor_may_act(actor, ACTOR_ROLE_STEADY, 0);
+}
+
+CASE("L1: the default lease");
+
+static const struct {
+    bool is_minimal, is_metered, sets_0;
+    int cycle_ms, gap_ms, lease_ms;
+} default_leases[] = {
+    {false, false, false, 10000, 1500, 10000}, {true, false, false, 10000, 1500, 23000},
+    {false, true, false, 10000, 1500, 23000},  {false, false, true, 10000, 1500, 23000},
+    {false, false, false, 2000, 300, 4600},    {false, false, false, 60000, 6000, 12000},
+};
+
+TEST(program_has_a_lease_of_10_s_unless_it_saves_traffic,
+     .loops = sizeof default_leases / sizeof *default_leases)
+{
+    actor_link_config_set_minimal(a->link_config, default_leases[_i].is_minimal);
+    actor_link_config_set_metered(a->link_config, default_leases[_i].is_metered);
+    actor_config_set_cycle(a->config, default_leases[_i].cycle_ms * NS_PER_MS);
+    actor_config_set_gap(a->config, default_leases[_i].gap_ms * NS_PER_MS);
+    if (default_leases[_i].sets_0) {
+        actor_config_set_lease(a->config, 0);
+    }
+    start(a, BROKER, 1);
+    ck_assert_int_eq(actor_awaited_lease(a->actor), default_leases[_i].lease_ms * NS_PER_MS);
+}
+
+CASE("L1: leases in presence records");
+
+// The keepalive is 5 s.
+TEST(node_that_has_asked_states_the_lesser_of_its_lease_and_its_keepalive, .loops = 2)
+{
+    actor_config_set_lease(a->config, (_i == 0 ? 3 : 10) * NS_PER_S);
+    start(a, BROKER, 5);
+    ASSERT_COUNT(a->ports[0].record, "leases", 0);
+    ask_for_the_role(a->actor);
+    run_for(2);
+    ASSERT_COUNT(a->ports[0].record, _i == 0 ? "\"leases\":[3000]" : "\"leases\":[5000]", 1);
+}
+
+TEST(leases_are_stated_in_the_order_of_the_groups)
+{
+    struct actor *others[2];
+    start(a, BROKER, 0);
+    for (int i = 0; i < 2; i++) {
+        actor_config_set_group(a->config, i == 0 ? "g" : "h");
+        ck_assert_int_eq(actor_new(&others[i], a->link, a->config, on_event, a), ACTOR_OK);
+    }
+    ask_for_the_role(others[0]);
+    run_for(5);
+    ASSERT_COUNT(a->ports[0].record, "\"leases\":[0,5000]", 1);
+    ASSERT_COUNT(a->ports[0].record, ",\"g\",", 1);
+    actor_free(others[0]);
+    actor_free(others[1]);
+}
+
+// The metadata of run 1 travels in packets, so it ends with the node's connection.
+TEST(lease_is_not_stated_by_a_voter_or_without_a_broker, .loops = 2)
+{
+    char about[2048];
+    for (struct host *node = a; node <= b; node++) {
+        if (_i == 0) {
+            actor_config_add_voter(node->config, "a");
+            actor_config_add_voter(node->config, "b");
+        }
+        start(node, _i == 0 ? BROKER : DATAGRAMS, 0);
+        ask_for_the_role(node->actor);
+    }
+    run_for(30);
+    ck_assert_int_gt(actor_peer_about(b->link, "a", about, sizeof about), 0);
+    ASSERT_COUNT(about, "leases", 0);
+}
+
+// Connects b again. As a broker does, the bus first delivers these records of a and c, or NULL.
+static void reconnect_b(const char *of_a, const char *of_c)
+{
+    set_state(&b->ports[0], false);
+    if (of_a != NULL) {
+        HOST(&b->ports[0], peer, NULL, &(struct actor_transport_peer){"a", 0, true, of_a});
+    }
+    if (of_c != NULL) {
+        HOST(&b->ports[0], peer, NULL, &(struct actor_transport_peer){"c", 0, true, of_c});
+    }
+    set_state(&b->ports[0], true);
+}
+
+TEST(newcomer_waits_for_the_lease_that_a_silent_leader_has_stated, .loops = 2)
+{
+    const int kind = _i == 0 ? BROKER : SEALED;
+    actor_link_config_set_keepalive(a->link_config, 30 * NS_PER_S);
+    actor_config_set_lease(a->config, 20 * NS_PER_S);
+    start(a, kind, 0);
+    ask_for_the_role(a->actor);
+    run_for(30);
+    a->ports[0].is_up = false;
+
+    start(b, kind, 0);
+    ask_for_the_role(b->actor);
+    reconnect_b(a->ports[0].record, NULL);
+    run_for(21.4);
+    ck_assert_int_eq(actor_steady_until(b->actor), 0);
+    run_for(1);
+    ck_assert_int_gt(actor_steady_until(b->actor), 0);
+}
+
+// The reader is in the group "default", and has a lease of 10 s.
+#define RECORD(groups, leases) "{\"incarnation\":7,\"groups\":" groups ",\"leases\":" leases "}"
+
+static const struct {
+    const char *of_a, *of_c;
+    int awaited_s;
+} records[] = {
+    {RECORD("[\"default\"]", "[20000]"), RECORD("[\"default\"]", "[15000]"), 20},
+    {RECORD("[\"default\"]", "[15000]"), RECORD("[\"default\"]", "[20000]"), 20},
+    {RECORD("[\"default\"]", "[5000]"), NULL, 10},
+    {RECORD("[\"g\",\"default\"]", "[20000,15000]"), NULL, 15},
+    {RECORD("[\"g\",\"default\"]", "[20000]"), NULL, 10},
+    {RECORD("[\"g\"]", "[20000]"), NULL, 10},
+    {RECORD("[7,\"default\"]", "[20000,15000]"), NULL, 15},
+    {RECORD("[\"default\"]", "[9223372036854775807]"), NULL, 23},
+    {RECORD("[\"default\"]", "[-9223372036854775807]"), NULL, 10},
+    {RECORD("[\"default\"]", "[\"20000\"]"), NULL, 10},
+    {RECORD("[\"default\"]", "[20000.5]"), NULL, 10},
+    {RECORD("[\"default\"]", "[[20000]]"), NULL, 10},
+    {RECORD("[\"default\"]", "20000"), NULL, 10},
+    {RECORD("[\"default\"]", "{\"default\":20000}"), NULL, 10},
+    {RECORD("\"default\"", "[20000]"), NULL, 10},
+    {RECORD("[\"default\"]", "[20000"), NULL, 10},
+};
+
+TEST(longest_valid_lease_of_the_own_group_is_awaited, .loops = sizeof records / sizeof *records)
+{
+    start(b, BROKER, 1);
+    reconnect_b(records[_i].of_a, records[_i].of_c);
+    ck_assert_int_eq(actor_awaited_lease(b->actor), records[_i].awaited_s * NS_PER_S);
+}
+
+TEST(record_from_before_the_connection_states_no_lease)
+{
+    start(b, BROKER, 1);
+    reconnect_b(records[0].of_a, NULL);
+    reconnect_b(NULL, NULL);
+    ck_assert_int_eq(actor_awaited_lease(b->actor), 10 * NS_PER_S);
+}
+
+TEST(group_that_is_joined_later_awaits_the_stated_lease_too)
+{
+    struct actor *later;
+    start(b, BROKER, 1);
+    reconnect_b(RECORD("[\"g\"]", "[20000]"), NULL);
+    actor_config_set_group(b->config, "g");
+    ck_assert_int_eq(actor_new(&later, b->link, b->config, on_event, b), ACTOR_OK);
+    run_for(1);
+    ck_assert_int_eq(actor_awaited_lease(later), 20 * NS_PER_S);
+    actor_free(later);
+}
+
+CASE("L3: lost heartbeats");
+
+// Lets a lead with a lease of 3 s, and send one heartbeat that bus 0 loses. Returns its `until`.
+static int64_t lose_a_heartbeat(int kind)
+{
+    actor_config_set_lease(a->config, 3 * NS_PER_S);
+    start(a, kind, 30);
+    if (kind == REDUNDANT) {
+        set_state(&a->ports[1], false);
+        run_for(5);
+    }
+
+    a->ports[0].is_up = false;
+    int64_t until_ns = actor_steady_until(a->actor);
+    ck_assert_int_gt(until_ns, 0);
+    run_for((double)(until_ns - now_ns) / NS_PER_S - 1.4);
+    ck_assert_int_eq(actor_steady_until(a->actor), until_ns);
+    return until_ns;
+}
+
+// The transport reports a loss on the channel of the heartbeats, or on that of the beacons.
+TEST(acknowledgement_does_not_cover_a_heartbeat_that_is_reported_as_lost, .loops = 2)
+{
+    struct actor_transport *port = &a->ports[0];
+    int64_t until_ns = lose_a_heartbeat(BROKER);
+    port->lease_ops->lost(port->link, _i == 0 ? a->actor->views : "default", now_ns);
+    HOST(port, proof, clock_boottime_ns());
+    ck_assert_int_eq(actor_steady_until(a->actor) > until_ns, _i == 1);
+}
+
+TEST(transport_that_connects_acknowledges_no_earlier_heartbeat)
+{
+    int64_t until_ns = lose_a_heartbeat(REDUNDANT);
+    set_state(&a->ports[1], true);
+    set_state(&a->ports[0], false);
+    HOST(&a->ports[1], proof, clock_boottime_ns());
+    ck_assert_int_eq(actor_steady_until(a->actor), until_ns);
+}
+
+CASE("J1: a leader in a crowd");
+
+TEST(transport_learns_whether_a_lease_outlasts_its_outage)
+{
+    const struct actor_transport *port = &a->ports[0];
+    start(a, BROKER, 1);
+    ck_assert(!port->lease_ops->has_role(port->link));
+    run_for(30);
+    set_state(&a->ports[0], false);
+    ck_assert(port->lease_ops->has_role(port->link));
+    run_for(10);
+    ck_assert(!port->lease_ops->has_role(port->link));
 }
