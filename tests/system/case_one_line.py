@@ -8,6 +8,7 @@ import socket
 import subprocess
 
 import manual
+from case_hung import PTRACE_DETACH, PTRACE_INTERRUPT, PTRACE_SEIZE, WALL, trace
 from cases import case
 from clock import Skip, check, check_duration, now, wait_until
 from ctl import ACTORCTL, NOBODY, ask, ctl, start_agent
@@ -120,7 +121,7 @@ def line_takes_a_free_name(world: World) -> None:
 
     killed = first.kill()
     third = job.start()
-    check(job.await_start(2, killed)[1] is second, "the standby has not taken over")
+    check(job.await_start(10, killed)[1] is second, "the standby has not taken over")
     job.await_standby(second)
     check(ask(third, "status")["node"] == name, third.log)
     check(len(other.starts()) == 1 and bystander.is_running(), "the other group's command was disturbed")
@@ -254,9 +255,34 @@ def line_stops_gracefully(world: World) -> None:
         standby.remove()
 
 
+@case(seconds=40, timing=DEFAULTS)
+def line_exits_at_a_third_signal(world: World) -> None:
+    """After the second signal, a line keeps the role until its runner reports that the command is dead."""
+    job = Job(world)
+    leader, standby = job.pair("--grace", "60", stop=50)
+    leader.may_end = True
+    leader.terminate()
+    world.wait("SIGTERM for the command", 2, lambda: leader.times("stopping"))
+    # The line would continue a runner that a signal has stopped.
+    (runner,) = (pid for pid, name in leader.processes().items() if name == "actorctl")
+    trace(PTRACE_SEIZE, runner)
+    try:
+        trace(PTRACE_INTERRUPT, runner)
+        os.waitpid(runner, WALL)
+        wait_until(leader.terminate() + 1)
+        check(leader.process.poll() is None and not standby.times("started"), "the line has not waited for its runner")
+        third = leader.terminate()
+        world.wait("the end of the line", 0.2, lambda: leader.process.poll() is not None)
+        check(leader.process.returncode == 1, f"the line has ended with {leader.process.returncode}")
+    finally:
+        trace(PTRACE_DETACH, runner)
+    check(job.await_start(START, third)[1] is standby, "the standby has not taken over")
+    standby.remove()
+
+
 @case(seconds=60, timing=DEFAULTS)
 def line_ends_at_a_second_signal(world: World) -> None:
-    """A second SIGTERM or Ctrl-C kills the command, and so does the end of the grace."""
+    """A second SIGTERM or Ctrl-C kills the command and releases the role, and so does the end of the grace."""
     for stop in terminate, press_ctrl_c:
         job = Job(world)
         leader, standby = job.pair("--grace", "60", stop=50, script=STUBBORN)
@@ -267,7 +293,7 @@ def line_ends_at_a_second_signal(world: World) -> None:
         stop(leader)
         leader.expect(1)
         check_duration(now() - repeated, 0.1, "the command has outlived the second signal")
-        job.await_start(2, repeated)
+        check_duration(job.await_start(2, repeated)[0] - repeated, 0.2, "the role was not released")
         standby.remove()
 
     line = Job(world).start("--grace", "3", stop=50)
@@ -352,7 +378,7 @@ def line_fails_without_its_runner(world: World) -> None:
 
 @case(seconds=90, timing=DEFAULTS)
 def line_waits_for_the_broker(world: World) -> None:
-    """The command starts when the broker comes, dies within a second of its loss, and returns after its restart."""
+    """The command starts when the broker comes, dies within the lease after its loss, and returns with it."""
     job = Job(world)
     world.broker.kill()
     lines = [job.start("--grace", "60", stop=50) for _ in range(2)]
@@ -363,11 +389,11 @@ def line_waits_for_the_broker(world: World) -> None:
     job.await_standby(leader)
 
     lost = world.broker.kill()
-    world.broker.start()
-    world.wait("end of the command", 1, lambda: not any(line.is_running() for line in lines))
-    check_duration(now() - lost, 1, "the command has outlived the connection")
-    started, _ = job.await_start(15, lost)
-    world.note(f"a restart of the broker pauses the command for {started - lost:.1f} s")
+    wait_until(lost + 10)
+    check(not any(line.is_running() for line in lines), "the command has outlived the lease")
+    back = world.broker.start()
+    started, _ = job.await_start(START, back)
+    world.note(f"the command starts {started - back:.1f} s after the broker's return")
 
 
 @case(seconds=60, timing=DEFAULTS)

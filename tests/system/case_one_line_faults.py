@@ -2,7 +2,6 @@
 """`actord ... -- COMMAND` through random faults, and on each transport."""
 
 import collections
-import itertools
 import os
 import random
 import signal
@@ -146,39 +145,32 @@ def line_waits_for_a_silent_leader(world: World) -> None:
     frozen = leader.freeze()
     newcomer = job.start()
     job.await_start(13, frozen)
-    check(newcomer.said("a silent node") and not newcomer.said("warning"), newcomer.log)
+    check(newcomer.said("a silent one may still have its lease of 10 s") and not newcomer.said("warning"), newcomer.log)
 
 
-@case(seconds=400, timing=DEFAULTS, slack=0.02)
-def line_waits_for_a_claimant_that_is_cut_off(world: World) -> None:
-    """A leader crashes and restarts, and its successor is cut off between its claim and its first heartbeat."""
-    # What the third member tells the newcomer depends on who has the turn.
-    for phase, is_third_a_line in itertools.product((0, 3, 6), (True, False)):
-        job = Job(world)
-        leader = job.start()
-        job.await_start()
-        proxy = Proxy(world.broker.port)
-        world.stack.callback(proxy.close)
-        successor = job.start("--prefer", "9", url=proxy.url, stop=100)
-        third = job.start() if is_third_a_line else world.node(f"watcher{phase}", "--never", groups=[job.group])
-        wait_until(now() + 25 + phase)
-        leader.may_end = True
-        leader.remove()
-        wait_until(now() + 0.5)
-        proxy.cut()
-        cut = now()
-        job.start()
-        started, line = job.await_start(START, cut)
-        check(line is successor, "the claim has not counted before the cut")
-        job.await_start(START, started)
-        for line in {*job.lines, third}:
-            line.may_end = True
-            line.remove()
+@case(seconds=70, timing=DEFAULTS)
+def line_that_is_cut_off_after_its_first_claim_does_not_start(world: World) -> None:
+    """A leader crashes, and its successor is cut off while it waits for the lease. The third line gets the job."""
+    job = Job(world)
+    leader = job.start()
+    job.await_start()
+    proxy = Proxy(world.broker.port)
+    world.stack.callback(proxy.close)
+    successor, third = job.start("--prefer", "9", url=proxy.url, stop=100), job.start()
+    wait_until(now() + 25)
+
+    tap, killed = world.tap("actor/#"), leader.kill()
+    world.wait("a claim", START, lambda: any(b"claim" in heard.payload for heard in list(tap.heard)))
+    wait_until(now() + 0.1)  # the claim's echo has arrived
+    proxy.cut()
+    check(job.await_start(START, killed)[1] is third, "a claim from before the end of the waits has counted")
+    wait_until(now() + START)
+    check(not successor.times("started") and not successor.times("twice"), successor.log)
 
 
 @case(seconds=90, timing=DEFAULTS)
-def line_does_not_wait_for_a_disabled_host(world: World) -> None:
-    """A disabled host sends a newcomer only a `tell`, and is not taken for a silent leader."""
+def line_waits_one_lease_beside_a_disabled_host(world: World) -> None:
+    """A disabled host sends a newcomer only a `tell`, which neither shortens nor prolongs the first wait."""
     job = Job(world)
     first, second = job.pair()
     check(ctl(first, "disable").returncode == 0, "the leader was not disabled")
@@ -187,7 +179,8 @@ def line_does_not_wait_for_a_disabled_host(world: World) -> None:
     second.expect(0, START)
     restarted = now()
     third = job.start()
-    check(job.await_start(START, restarted)[1] is third and not third.said("a silent node"), third.log)
+    started, line = job.await_start(START, restarted)
+    check(line is third and 11.5 <= started - restarted < 13, third.log)
 
 
 def move_around(job, options=(), how=({}, {})):

@@ -99,15 +99,16 @@ def run_escapes_a_missing_program(world: World) -> None:
 
 @case(seconds=40, timing=DEFAULTS)
 def line_keeps_a_password_from_a_pipe(world: World) -> None:
-    """The command returns after a restart of the broker, although the pipe is empty by then."""
+    """The command returns after an outage of the broker, although the pipe is empty by then."""
     passwords = world.dir / "passwords"
     subprocess.run(["mosquitto_passwd", "-c", "-b", passwords, "me", "secret"], check=True, capture_output=True)
     world.start_broker("allow_anonymous false", f"password_file {passwords}")
     job = Job(world)
     prefix = ["bash", "-c", 'exec "$@" 7< <(echo secret)', "bash"]
-    job.start("--user", "me", "--password-file", "/dev/fd/7", prefix=prefix)
+    line = job.start("--user", "me", "--password-file", "/dev/fd/7", prefix=prefix)
     job.await_start(2 * START)
     lost = world.broker.kill()
+    world.wait("SIGTERM for the command", 10, lambda: line.times("stopping"))
     world.broker.start()
     job.await_start(2 * START, lost)
 

@@ -135,8 +135,8 @@ def line_reports_a_bad_deployment_once(world: World) -> None:
 
 @case(seconds=800, timing=DEFAULTS, slack=0.02)
 def line_reports_once_to_a_slow_server(world: World) -> None:
-    """So does one that fails after 3 s on three hosts with --hold, although the role moves during the delivery."""
-    site = Site(world, "abc", "--hold", delay=3)
+    """So does one that fails after 3 s on three hosts, although the role moves during the delivery."""
+    site = Site(world, "abc", delay=3)
     site.phone.RequestHandlerClass = SlowHandler
     play_outage(site)
 
@@ -306,7 +306,7 @@ def line_alerts_recall_a_failing_command(world: World) -> None:
 @case(seconds=150, timing=DEFAULTS, slack=0.05)
 def line_alarm_says_whether_the_command_runs(world: World) -> None:
     """Without the broker, a standby says that it does not run the command, and a leader does once its lease is over."""
-    short, long = Site(world, "a", "--hold"), Site(world, "b", "--hold", "--lease", "23", "--alert-wait", "3")
+    short, long = Site(world, "a"), Site(world, "b", "--lease", "23", "--alert-wait", "3")
     long.job.await_start(30)
     long.start("c")
     long.expect_quiet(60)
@@ -321,7 +321,7 @@ def line_alarm_says_whether_the_command_runs(world: World) -> None:
 @case(seconds=120, timing=DEFAULTS, slack=0.05)
 def line_says_after_an_alarm_where_the_command_runs(world: World) -> None:
     """The next message names the command's host, but no leader that only watches. Later messages name none."""
-    options, sick = ("--hold", "--alert-wait", "3", "--alert-interval", "40"), world.dir / "sick"
+    options, sick = ("--alert-wait", "3", "--alert-interval", "40"), world.dir / "sick"
     sound, idle = Site(world, "a", *options), Site(world, "b", *options, "--health", f"test ! -e {sick}")
     cut_off = Site(world, "c", *options)
     idle.job.await_start(30)

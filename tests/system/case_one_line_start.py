@@ -15,9 +15,8 @@ from world import DEFAULTS
 
 PREFER = ("--prefer", "9")
 
-# The seconds from a line's connection to its command. One that takes a living member for silent needs 12 s.
-PROMPTLY = 9
-AFTER_A_LEASE = 15
+# The seconds from a line's connection to its command: a lease and a gap, and a little for the claims.
+FIRST_WAIT, AFTER_A_LEASE = 11.5, 15
 
 
 class DistantProxy(Proxy):
@@ -56,7 +55,6 @@ class Row:
     # The distance of the other starting lines from the broker. A distant node connects up to some seconds late, at
     # random (J1), and a preferred one is awaited only if it connects before the first claim (L2). So that one is near.
     latency: float = 0
-    hold: bool = False
 
 
 ROWS = {
@@ -70,19 +68,16 @@ ROWS = {
     "preferred_first_of_three": Row("", {"a": 0, "b": 1, "c": 2}, "a", "a"),
     "preferred_last_of_three": Row("", {"a": 0, "b": 0.5, "c": 1.5}, "c", "c"),
     "preferred_last_of_four": Row("watching", {"a": 0, "b": 0.3, "c": 0.6, "d": 1.5}, "d", "d", latency=0.1),
-    "preferred_too_late": Row("disabled", {"a": 0, "b": 8}, "a", "b"),
+    "preferred_too_late": Row("disabled", {"a": 0, "b": 13}, "a", "b"),
     "beside_a_leader": Row("leader disabled", {"a": 0, "b": 1}, "-", "a"),
-    "holders_together": Row("disabled watching", {"a": 0, "b": 0}, "ab", latency=0.2, hold=True),
-    "holders_preferred_first": Row("unhealthy", {"a": 0, "b": 1, "c": 2}, "a", "a", hold=True),
-    "holders_beside_a_leader": Row("leader watching", {"a": 0, "b": 0}, "-", "b", hold=True),
 }
 
 
-def start_member(job, kind, options):
+def start_member(job, kind):
     if kind == "watching":
         # The world's own times are those of the lines.
-        return job.world.node("watcher", "--never", *options, groups=[job.group])
-    line = job.start("--name", kind, *options, *(["--health", "false"] if kind == "unhealthy" else []))
+        return job.world.node("watcher", "--never", groups=[job.group])
+    line = job.start("--name", kind, *(["--health", "false"] if kind == "unhealthy" else []))
     if kind == "disabled":
         job.world.wait("the disabled host", 5, lambda: ctl(line, "disable").returncode == 0)
     return line
@@ -94,17 +89,16 @@ def connected(line):
 
 def play(world, row):
     job = Job(world)
-    options = ["--hold"] if row.hold else []
     proxy = DistantProxy(world.broker.port, row.latency)
     world.stack.callback(proxy.close)
 
     # The members have known each other for some turns, under a leader.
-    leader = job.start("--name", "leader", *options)
+    leader = job.start("--name", "leader")
     job.await_start()
     kinds = row.beside.split()
     for kind in kinds:
         if kind != "leader":
-            start_member(job, kind, options)
+            start_member(job, kind)
     wait_until(now() + 14)
     if "leader" not in kinds:
         leader.terminate()
@@ -115,9 +109,9 @@ def play(world, row):
     for name, second in row.starts.items():
         wait_until(began + second)
         if name == row.preferred:
-            lines[name] = job.start("--name", name, *options, *PREFER)
+            lines[name] = job.start("--name", name, *PREFER)
         else:
-            lines[name] = job.start("--name", name, *options, url=proxy.url)
+            lines[name] = job.start("--name", name, url=proxy.url)
     wait_until(began + 30)
 
     job.check_alone()
@@ -125,9 +119,7 @@ def play(world, row):
     check(len(running) == 1 and running[0] in row.winners, f"the command runs on {running}")
     waits = [round(at - connected(line), 1) for at, line in job.starts(began)]
     check(len(waits) == (0 if row.winners == "-" else 1), f"the command has started after {waits} s")
-    check(all(wait < (AFTER_A_LEASE if row.hold else PROMPTLY) for wait in waits), f"the start took {waits} s")
-    mistaken = [name for name, line in lines.items() if line.said("a silent node")]
-    check(not mistaken, f"{mistaken} took a living member for silent")
+    check(all(FIRST_WAIT - 0.1 <= wait < AFTER_A_LEASE for wait in waits), f"the start took {waits} s")
 
 
 def add_case(name, row):

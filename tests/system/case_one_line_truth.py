@@ -131,18 +131,17 @@ def line_ignores_a_short_absence_of_its_program(world: World) -> None:
 
 @case(seconds=90, timing=DEFAULTS, slack=0.02)
 def line_is_not_ok_while_its_broker_keeps_crashing(world: World) -> None:
-    """No outage lasts long enough to count, and the job never starts between them."""
+    """The leader has crashed. No outage lasts long enough to count, and the job never starts between them."""
     job = Job(world)
-    lines = job.pair()
-    began = now()
+    leader, standby = job.pair()
+    began = leader.kill()
     for _ in range(5):
         world.broker.kill()
         wait_until(now() + 1)
         world.broker.start()
         wait_until(now() + 9)
     check(not job.starts(began), "the job has run between the crashes")
-    for line in lines:
-        check(ctl(line, "check").returncode == 2 and line.said(r"failed \(no-leader\)"), line.log)
+    check(ctl(standby, "check").returncode == 2 and standby.said(r"failed \(no-leader\)"), standby.log)
 
 
 def check_no_blame(lines):
@@ -154,9 +153,9 @@ def check_no_blame(lines):
 
 @case(seconds=200, timing=DEFAULTS, slack=0.02)
 def line_blames_no_runner_for_an_outage(world: World) -> None:
-    """Under --hold, the broker returns before, during and after the command's stop. No runner is called frozen."""
+    """The broker returns before, during and after the command's stop. No runner is called frozen."""
     job = Job(world)
-    line = job.start("--hold", "--grace", "3")
+    line = job.start("--grace", "3")
     job.await_start()
     for away in 0, 0.5, 1, 2, 20:
         wait_until(now() + 10)
@@ -169,9 +168,9 @@ def line_blames_no_runner_for_an_outage(world: World) -> None:
 
 @case(seconds=250, timing=DEFAULTS, slack=0.02)
 def line_records_a_stop_for_an_outage(world: World) -> None:
-    """Under --hold, the history has one entry with the outage for each stop, whether or not the role ends."""
+    """The history has one entry with the outage for each stop, whether or not the role ends."""
     job = Job(world)
-    line = job.start("--hold", "--lease", "23", "--grace", "11")
+    line = job.start("--lease", "23", "--grace", "11")
     job.await_start(3 * START)
     for count, (away, ends_role) in enumerate(((0, False), (6, False), (20, True)), 1):
         wait_until(now() + 15)
@@ -192,7 +191,7 @@ def line_records_a_stop_before_a_failed_start(world: World) -> None:
     """The command fails at once when it starts again after an outage. The history has both entries."""
     script = 'mkdir "$0" || exit 3; trap \'mkdir "$0/stopped"; exit\' TERM; sleep 100000 & wait'
     marks = world.dir / "marks"
-    line = Job(world).line(["sh", "-c", script, marks], "--hold", "--lease", "23", "--grace", "11", "--restart")
+    line = Job(world).line(["sh", "-c", script, marks], "--lease", "23", "--grace", "11", "--restart")
     world.wait("the command", 3 * START, marks.exists)
     wait_until(now() + 15)
     world.broker.kill()
@@ -206,9 +205,9 @@ def line_records_a_stop_before_a_failed_start(world: World) -> None:
 
 @case(seconds=40, timing=DEFAULTS, slack=0.02)
 def line_with_a_frozen_runner_still_loses_the_role(world: World) -> None:
-    """Under --hold, the supervisor ends the command without its runner, and the standby takes over."""
+    """The supervisor ends the command without its runner, and the standby takes over."""
     job = Job(world)
-    leader, standby = job.pair("--hold", "--grace", "3")
+    leader, standby = job.pair("--grace", "3")
     wait_until(now() + 10)
     frozen = now()
     leader.signal(signal.SIGSTOP, "actorctl")
