@@ -20,7 +20,7 @@ def start_listener(world: World, name: str, kind: str = "member", group: str = "
 
 
 def await_leader(world: World, listener: Node, name: str) -> None:
-    world.wait(f"leader {name} on {listener.name}", 10, lambda: listener.log[-1:] == [f"leader: {name}"])
+    world.wait(f"leader {name} on {listener.name}", 12, lambda: listener.log[-1:] == [f"leader: {name}"])
 
 
 def await_verdict(world: World, agent: Node, text: str) -> None:

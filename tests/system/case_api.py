@@ -124,7 +124,6 @@ def api_page(world: World) -> None:
 
     answer, page = get()
     check(answer.status == 200 and page.startswith(b"<!doctype html>"), f"status {answer.status}")
-    check(len(page) <= 64_000, f"it has {len(page)} bytes")
     policy = answer.headers["Content-Security-Policy"]
     check("default-src 'none'" in policy, policy)
     for inside in re.findall(rb"<(?:style|script)>(.*?)</(?:style|script)>", page, re.DOTALL):

@@ -27,7 +27,7 @@ def printed(world: World, *options: str) -> dict[str, float]:
 
 @case(seconds=1)
 def lease_settings(world: World) -> None:
-    """Profiles supply defaults, and only a reported death shortens the bound for a killed process."""
+    """Profiles supply defaults, and no report of a death shortens the bound for a killed process."""
     udp, mqtt = ("-t", "udp://239.255.77.77"), ("-t", "mqtt://127.0.0.1")
     config = world.dir / "lan.conf"
     config.write_text("profile = lan\nlease = 0.5\n")
@@ -45,10 +45,10 @@ def lease_settings(world: World) -> None:
     for wrong in ("2.9", "23.1", "0", "-1", "soon"):
         done = world.run("--check", "--lease", wrong)
         check(done.returncode == 2 and "3 to 23 s" in done.stderr, f"--lease {wrong}: {done.stderr}")
-    for options, like in ((mqtt, "orderly stop"), (udp, "host silent"), (("--takeover", "slot"), "host silent")):
+    for options in (mqtt, udp, ("--takeover", "slot")):
         found = printed(world, *options)
         check(found["orderly stop"] < found["host silent"], f"{options}: {found}")
-        check(found["process killed"] == found[like], f"{options}: {found}")
+        check(found["process killed"] == found["host silent"], f"{options}: {found}")
 
 
 def await_leader(world: World, nodes: list[Node]) -> Node:

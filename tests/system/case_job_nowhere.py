@@ -3,11 +3,13 @@
 
 import re
 import signal
+from pathlib import Path
+from typing import Any
 
 from case_sensor import MINIMAL, await_poller, check_keeps_polling, start_sensor
 from cases import case
 from clock import check, check_duration, now, wait_until
-from ctl import ACTORCTL, Runner, ask, ctl, start_agent
+from ctl import Runner, ask, ctl, start_agent
 from member_program import await_leader, start_listener
 from processes import Node
 from world import DEFAULTS, World
@@ -139,26 +141,98 @@ def start_host(world: World, name: str, *options: str) -> Node:
     return agent
 
 
-@case(seconds=60, timing=DEFAULTS)
-def runner_names_the_implied_never(world: World) -> None:
-    """`actorctl run` and the verdict name the remedy. Cron stays silent beside a leader, and an idle group is ok."""
+def status_of(agent: Node) -> dict[str, Any]:
+    status: dict[str, Any] = ask(agent, "-g", "g", "status")
+    return status
+
+
+@case(seconds=120, timing=DEFAULTS)
+def minimal_agent_leads_once_it_has_a_runner(world: World) -> None:
+    """Without a job the group is ok, and has no leader. Cron is told of a run that is skipped for lack of one."""
     world.start_broker()
     agent, explicit = start_agent(world, "x", *MINIMAL), start_agent(world, "y", *MINIMAL, "--never")
+    start_agent(world, "z", *MINIMAL, "--on", "*=true", "--health", "true", "--prefer", "5")
     check_stays_ok(world, agent)
-    once = ctl(agent, "run", "--no-wait", "true")
-    check(once.returncode == 75 and "`never = false`" in once.stderr, once)
-    check(not ctl(explicit, "run", "--no-wait", "true").stderr, "an explicit `never` is no mistake")
+    wait_until(now() + 2 * DEFAULTS.cycle)
+    status = status_of(agent)
+    check(status["implied_never"] and not status["uses"]["steady"] and not status_of(explicit)["implied_never"], status)
+    check(not any(host["able"] for host in status["hosts"]), status["hosts"])
+    check(not world.events("steady"), "an agent without a job leads")
 
-    runner = world.spawn("runner", [str(ACTORCTL), "--socket", str(agent.socket), "run", "true"])
-    cause = world.wait("no-leader", 20, lambda: causes_of(agent).get("no-leader"))
-    check("`never = false`" in cause["remedy"] and "`never = false`" in cause["sentence"], cause)
-    check(sum("`never = false`" in line for line in runner.log) == 1, runner.log)
-    runner.terminate()
+    for asked in (explicit, agent):
+        once = ctl(asked, "run", "--no-wait", "true")
+        check(once.returncode == 75 and "skipped, because the group has no steady leader" in once.stderr, once)
+    world.await_event("steady", 5, node=agent)
+    world.await_event("steady-ping", 5, node=explicit)
+    status = status_of(agent)
+    check(not status["implied_never"] and status["uses"]["steady"], status)
+    for asked, expected in ((agent, 0), (explicit, 75)):
+        once = ctl(asked, "run", "--no-wait", "true")
+        check(once.returncode == expected and not once.stderr, once)
 
-    start_agent(world, "z", *MINIMAL, "--never=false")
-    world.await_event("steady-ping", 15, node=agent)
-    once = ctl(agent, "run", "--no-wait", "true")
-    check(once.returncode == 75 and not once.stderr, once)
+
+def set_hook(agent: Node, file: Path, event: str) -> None:
+    file.write_text(f'on {{ event = {event}  exec = {{ "true" }} }}\n')
+    done = ctl(agent, "reload")
+    check(done.returncode == 0, done)
+
+
+@case(seconds=240, timing=DEFAULTS)
+def minimal_agent_leads_only_while_it_has_a_hook(world: World) -> None:
+    """A reload adds or removes the job without a leave, and the group is ok again without a leader."""
+    world.start_broker()
+    file = world.dir / "x.conf"
+    file.write_text("")
+    agent, other = start_agent(world, "x", *MINIMAL, "--config", str(file)), start_agent(world, "y", *MINIMAL)
+    for event in ("steady", "unsteady"):
+        added = now()
+        set_hook(agent, file, event)
+        removed = world.await_event("steady", 30, added, agent).mono
+        set_hook(agent, file, "join")
+        ended = world.await_event("unsteady", DEFAULTS.cycle, removed, agent).mono
+        check_stays_ok(world, agent)
+        check_stays_ok(world, other)
+        check(not world.events("steady", ended), "an agent without a job leads")
+        check(not any(host["able"] for host in status_of(other)["hosts"]), status_of(other)["hosts"])
+    check(not world.events("leave"), "a reload has caused a leave")
+
+
+@case(seconds=90, timing=DEFAULTS)
+def agent_gives_way_when_its_job_is_removed(world: World) -> None:
+    """An agent that has had a runner keeps the role, whatever a reload removes."""
+    for has_runner in (False, True):
+        inner = world.inner()
+        inner.start_broker()
+        file = inner.dir / "x.conf"
+        file.write_text("")
+        agent = start_agent(inner, "x", "--config", str(file))
+        set_hook(agent, file, "unsteady")
+        inner.await_event("steady", 15)
+        check(not has_runner or ctl(agent, "run", "true").returncode == 0, "the command has not run")
+        program = start_listener(inner, "a", "leased")
+        await_leader(inner, program, "x")
+        program.send(signal.SIGUSR1)
+        wait_until(now() + DEFAULTS.cycle)
+        check(not inner.events("unsteady"), "an agent with a job has given way")
+        set_hook(agent, file, "join")
+        wait_until(now() + 5)
+        check(program.log[-1] == ("may act: 0" if has_runner else "leader: a"), program.log)
+        inner.close()
+
+
+@case(seconds=90, timing=DEFAULTS)
+def program_that_only_watches_leaves_the_role_to_the_job(world: World) -> None:
+    """That holds with a `leader` callback, at the job's start and at a failover."""
+    world.start_broker()
+    display = start_listener(world, "display", "competing")
+    await_leader(world, display, "display")
+    hosts = [start_host(world, name) for name in "xy"]
+    leader = world.await_event("steady", 10).node
+    (standby,) = (host for host in hosts if host is not leader)
+    check_stays_ok(world, standby)
+    world.await_event("steady", 4, leader.kill(), standby)
+    await_leader(world, display, standby.name)
+    check(display.log.count("leader: display") == 1, display.log)
 
 
 @case(seconds=60, timing=DEFAULTS)
@@ -190,6 +264,8 @@ def program_that_can_take_the_service_is_named(world: World) -> None:
 
     history = [entry["cause"] for entry in ask(leader, "history")]
     display = start_listener(world, "display", "competing")
+    await_leader(world, display, "x")
+    display.send(signal.SIGUSR1)
     for agent in (leader, standby):
         cause = world.wait("the cause", 20, lambda agent=agent: causes_of(agent).get("program-can-lead"))
         check("in place of the service (display);" in cause["sentence"], cause)
@@ -207,6 +283,7 @@ def preferred_hosts_take_the_role_from_a_program(world: World) -> None:
     world.start_broker()
     display = start_listener(world, "display", "competing")
     await_leader(world, display, "display")
+    display.send(signal.SIGUSR1)
     hosts = [start_host(world, name, "--prefer", "1", "--preempt") for name in "xy"]
     leader = world.await_event("steady", 30).node
     (standby,) = (host for host in hosts if host is not leader)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""`actorctl stations` and `forget`, and the watches that the manual of 0.6.0 advised.
+"""`actorctl stations` and `forget`, and watches that name their topics instead of a family.
 tests/install/systemd types doc/fleet.md.
 
 The recipes get the topics and payloads that the firmware uses by default; no real device takes part."""
@@ -19,6 +19,12 @@ from world import World
 
 LAST_OF_PAGE = "s0998 &after=%41?ü"  # the thousandth name, which the request for the second page carries
 TAG = "\x1b[2J\tx\ny"
+TASMOTA = 'group plugs { watch { topic = "tele/+/#"  every = 300 } }'
+ESPHOME = 'group sensors { watch { topic = "+/status" } }'
+ZIGBEE2MQTT = """group zigbee {
+    watch { topic = "zigbee2mqtt/+/availability" }
+    watch { topic = "zigbee2mqtt/+/state" }
+}"""
 
 
 def await_states(world: World, agent: Node, states: dict[str, str]) -> None:
@@ -35,10 +41,6 @@ def start_keeper(world: World, group: str, settings: str) -> Node:
     agent = start_agent(world, "a", "--config", str(file), groups=(group,))
     world.await_event("tag", 10)
     return agent
-
-
-def recipe(line: int) -> str:
-    return (manual.ROOT / f"tests/compat/0.6.0/manual/fleet-{line}.conf").read_text()
 
 
 def report(tap: Tap, name: str, **payload: object) -> None:
@@ -94,7 +96,7 @@ def recipe_tasmota(world: World) -> None:
     tap = world.tap("none")
     for name in ("dead", "lamp"):
         tap.publish(f"tele/{name}/LWT", b"Online", retain=True)
-    agent = start_keeper(world, "plugs", recipe(187))
+    agent = start_keeper(world, "plugs", TASMOTA)
     tap.publish("cmnd/other/POWER", b"ON")
     tap.publish("tele/lamp/STATE", b'{"Uptime":"0T01:00:00","POWER":"OFF","Wifi":{"RSSI":70}}')
     await_states(world, agent, {"lamp": "online"})
@@ -109,7 +111,7 @@ def recipe_esphome(world: World) -> None:
     world.start_broker()
     tap = world.tap("actor/sensors/event")
     tap.publish("porch/status", b"online", retain=True)
-    agent = start_keeper(world, "sensors", recipe(196))
+    agent = start_keeper(world, "sensors", ESPHOME)
     world.wait("the join", 10, lambda: any(b"porch" in heard.payload for heard in tap.heard))
     tap.publish("porch/status", b"offline", retain=True)
     tap.publish("porch/sensor/temperature/state", b"21.5")
@@ -125,7 +127,7 @@ def recipe_zigbee2mqtt(world: World) -> None:
     topics = {"hall light": "zigbee2mqtt/hall light/availability", "bridge": "zigbee2mqtt/bridge/state"}
     for topic in topics.values():
         tap.publish(topic, b'{"state":"online"}', retain=True)
-    agent = start_keeper(world, "zigbee", recipe(206))
+    agent = start_keeper(world, "zigbee", ZIGBEE2MQTT)
     states = dict.fromkeys(topics, "online")
     await_states(world, agent, states)
     for name, topic in topics.items():

@@ -125,8 +125,7 @@ def manual_run_and_cron(world: World) -> None:
         done = host.attempt(f"PATH={path}; {command}")
         check((done.returncode, done.stdout + done.stderr) == ((0, "saved\n") if host is leader else (75, "")), done)
 
-    old = await_leader(world, hosts, "gateway")
-    (new,) = set(hosts) - {old}
+    old, new = hosts  # the group gateway has no leader until a host has the job
     old.start(manual.block("service-run"))
     await_lines(world, log, 1)
     new.start(manual.block("service-run"))

@@ -72,13 +72,12 @@ def receiver_without_event_is_refused(world: World) -> None:
 
 @case(seconds=1)
 def missing_command_is_noticed(world: World) -> None:
-    """A bare `--` is still accepted, with a warning."""
+    """A bare `--` is refused, because the job would run nowhere."""
     done = world.run(*line(world), "--")
-    check(done.returncode == 0 and "warning: --: no command follows" in done.stderr, done)
+    check(done.returncode == 2 and "--: no command follows" in done.stderr, done)
     for rest in ((), ("--", "true"), ("--name", "--")):
         done = world.run(*line(world), *rest)
         check("no command follows" not in done.stderr, done)
-    world.await_word(world.node("a", "--"), "warning: --: no command follows")
 
 
 @case(seconds=1)

@@ -218,7 +218,7 @@ def missing_stations_in_every_output(world: World) -> None:
     check(listed == [*south, "a", *north, 'x"\\'], listed)
     check(names(agent, tag="site=south") == names(agent, search="SITE=south missing, lost") == south, "wrong search")
     check(names(agent, search="tags") == [] and names(agent, members=1) == ["a"], "too much is found")
-    check(names(agent, search='"site":"south"') == south, "the search of 0.6.0 for an exact tag fails")
+    check(names(agent, search='"site":"south"') == [], "the search matches the JSON of the details")
     report(tap, "pump1", asleep="perhaps")
     world.wait("the bad report", 10, lambda: names(agent, search="unreadable: asleep") == ["pump1"])
     sites = {t["value"]: (t["missing"], t["total"]) for t in page(agent, tags=1)["tags"] if t["key"] == "site"}

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""What members conclude from silence and disconnections (rules H5, L3, L9, O1)."""
+"""What members conclude from silence and disconnections (rules H5, L3, L9)."""
 
-from case_input import TOPIC, vers
 from case_links import key_options
 from case_strict import KEY, LONG_ELECTION, members
 from case_udp import host_of, start_lan
@@ -13,17 +12,16 @@ from world import STEADY, Node, Timing, World
 
 DEFAULTS = Timing(10.0, 1.5)
 LONG_TURNS = Timing(600.0, 0.5)  # no member can miss a turn
-CROWD_WAIT = 4.0  # the longest that eight packets cause (J1)
 
 
-def serve_with_key(world: World) -> tuple[Node, Node, Service]:
-    """Returns the leader, the follower and the running service of an encrypted pair."""
+def serve_with_key(world: World) -> tuple[Node, Service]:
+    """Returns the leader and the running service of an encrypted pair."""
     nodes = [start_agent(world, name, *key_options(world)) for name in "ab"]
     first = world.await_event("steady", 15).node
     leader, follower = sorted(nodes, key=lambda node: node is not first)
     service = serve(world, [leader, follower])
     world.wait("both members", 10, lambda: all(world.events("join", node=node) for node in nodes))
-    return leader, follower, service
+    return leader, service
 
 
 def check_job_undisturbed(world: World, leader: Node, service: Service, down: float, up: float) -> None:
@@ -34,41 +32,30 @@ def check_job_undisturbed(world: World, leader: Node, service: Service, down: fl
 
 @case(seconds=22, timing=DEFAULTS)
 def job_outlasts_broker_restart_with_key(world: World) -> None:
-    """No presence notification counts in an encrypted group, so a disconnection ends no role.
-
-    The follower returns after the leader, which therefore cannot take it for a crowd (J1)."""
+    """A disconnection ends no role in an encrypted group either."""
     broker = world.start_broker()
-    leader, follower, service = serve_with_key(world)
-    follower.freeze()
+    leader, service = serve_with_key(world)
     down = broker.kill()
     world.await_event("link-down", 5, down, leader)
     broker.start()
     up = world.await_event("link-up", 5, down, leader).mono
-    follower.thaw()
-    world.await_event("link-up", 5, down, follower)
     world.await_event("steady", 10, after=up + 3 * DEFAULTS.gap)
     check_job_undisturbed(world, leader, service, down, up)
 
 
-@case(seconds=30, timing=DEFAULTS)
+@case(seconds=60, timing=DEFAULTS)
 def pair_with_key_returns_together(world: World) -> None:
-    """Either member may take the other for a crowd, and wait (J1). The role lasts until `until` even then (L9)."""
+    """The leader may take the other member's packets for a crowd, but skips the delay for one (J1)."""
     broker = world.start_broker()
-    leader, _, service = serve_with_key(world)
-    down = broker.kill()
-    world.await_event("link-down", 5, down, leader)
-    until = world.events("steady", node=leader)[-1]["until"]
-    listening = broker.start()
-    up = world.await_event("link-up", 5, down, leader).mono
-    check_unless_stalled(up - listening < CROWD_WAIT + 0.5, f"the leader returned after {up - listening:.2f} s",
-                         0.2, down)
-
-    later = world.await_event("steady", 10, after=up + 3 * DEFAULTS.gap).node
-    if up - down < 1:
+    leader, service = serve_with_key(world)
+    for _ in range(5):
+        down = broker.kill()
+        world.await_event("link-down", 5, down, leader)
+        listening = broker.start()
+        up = world.await_event("link-up", 5, down, leader).mono
+        check_unless_stalled(up - listening < 0.5, f"the leader returned after {up - listening:.2f} s", 0.2, down)
+        world.await_event("steady", 15, after=up + DEFAULTS.cycle)
         check_job_undisturbed(world, leader, service, down, up)
-    check(all(event.mono >= until - 0.001 for event in world.events("unsteady")), f"the role ended before {until}")
-    world.wait("a running job", 5, lambda: service.history()[-1] == f"start {later.name}")
-    check(service.history()[1:] in ([], [f"stop {leader.name}", f"start {later.name}"]), service.history())
 
 
 @case(seconds=8, timing=LONG_TURNS)
@@ -130,17 +117,3 @@ def no_leader_is_named_after_its_lease(world: World) -> None:
     world.wait("the leader's name", 5, lambda: ask(other, "status")["groups"][0]["steady"] == leader.name)
     leader.freeze()
     world.wait("the end of the name", 3, lambda: ask(other, "status")["groups"][0]["steady"] is None)
-
-
-@case(seconds=8, timing=STEADY)
-def member_of_old_release_is_logged(world: World) -> None:
-    """A member of release 0.2.0 elects a steady leader of its own, so one warning names it."""
-    world.start_broker()
-    tap, node = world.tap(TOPIC), world.node("a")
-    world.await_event("link-up", 5)
-    for name in ("old", "old", "other"):
-        tap.say(TOPIC, vers(name, 0, cycle=STEADY.cycle, gap=STEADY.gap, nonce=7, rules=3))
-    for name in ("old", "other"):
-        world.await_word(node, rf"warning: .*0\.2\.0.*upgrade or stop that member \({name}\)")
-    lines = [line for line in list(node.log) if "upgrade or stop that member (old)" in line]
-    check(len(lines) == 1, f"not one warning: {lines}")

@@ -191,7 +191,7 @@ def forgotten_station_loses_its_tags(world):
 
 @case(seconds=5, timing=TOLERANT, long_lease=True)
 def later_announcements_reach_the_register(world):
-    """Each agent of release 0.7.0 gets one warning. A member that turns out to be a station is no longer listed."""
+    """A member that turns out to be a station is no longer listed."""
     world.start_broker()
     tap, agent = world.tap("actor/@/+", "actor/g/members"), world.node("a", "--topics", "members")
     world.await_event("link-up", 5, node=agent)
@@ -203,11 +203,9 @@ def later_announcements_reach_the_register(world):
 
     await_list(["a", "b", "c"])
     for name, key in ("b", "one"), ("b", "two"), ("c", "one"), ("c", "actord-station"):
-        about = json.loads(tap.on(f"actor/@/{name}")[0].payload) | {"version": "0.7.0", "tags": {key: "1"}}
+        about = json.loads(tap.on(f"actor/@/{name}")[0].payload) | {"tags": {key: "1"}}
         tap.publish(f"actor/@/{name}", json.dumps(about).encode())
     await_list(["a", "b"])
-    world.await_word(agent, "the agent c runs release 0.7.0 or older")
-    check(sum("the agent b runs release 0.7.0" in line for line in agent.log) == 1, agent.log)
 
 
 @case(seconds=20, timing=TOLERANT, long_lease=True)

@@ -68,7 +68,7 @@ def freeze_supervisor(_world: World, node: Node, runner: Runner) -> None:
 
 # Each, and whether the command ends at once, or when the role would.
 ALL_ENDS: dict[End, bool] = {
-    kill_agent: True, end_agent: True, disable: True, freeze_agent: False, kill_broker: True,
+    kill_agent: True, end_agent: True, disable: True, freeze_agent: False, kill_broker: False,
     kill_runner: True, freeze_runner: False, kill_supervisor: True, freeze_supervisor: False}
 
 

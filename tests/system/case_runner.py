@@ -247,6 +247,7 @@ def cron_guards(world: World) -> None:
     first = start_agent(world, "a")
     world.await_event("steady", 10, node=first)
     second = start_agent(world, "b", "--never")
+    world.await_event("steady-ping", 10, node=second)
     echo = ("--", "sh", "-c", "echo ran; exit 4")
 
     def expect(node: Node, words: tuple[str, ...], status: int, output: str = "") -> str:

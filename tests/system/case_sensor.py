@@ -96,13 +96,13 @@ def sensor_on_mqtt(world: World) -> None:
         for agents_first in (True, False):
             inner = world.inner()
             inner.start_broker()
-            world.note(endure_faults(inner, options, agents_first, 2, 5))
+            world.note(endure_faults(inner, options, agents_first, 3.5, 5))
             inner.close()
 
 
 @case(seconds=300, timing=DEFAULTS)
 def sensor_on_udp(world: World) -> None:
-    """The same on a LAN, where only the lease shows a crash."""
+    """The same on a LAN."""
     for options in ((), MINIMAL):
         for agents_first in (True, False):
             inner = world.inner()

@@ -11,7 +11,7 @@ import subprocess
 import api
 import manual
 from cases import case
-from clock import check, check_duration, now
+from clock import check, check_duration, now, wait_until
 from ctl import Runner, ask, ctl, start_agent
 from incident_history import await_entry
 from processes import ACTORD, ROOT, Node
@@ -210,18 +210,19 @@ def shards_unprotected(world: World) -> None:
 
 
 def start_example(world: World) -> tuple[subprocess.Popen, Node]:
-    """examples/shards.c has two of four shards, and is the steady leader."""
+    """examples/shards.c has two of four shards, and is the steady leader. It does not ask for that role, so the
+    agent with the other shards has `never`."""
     program = subprocess.Popen([ACTORD.parent / "examples/shards", "c", world.url], stdout=subprocess.DEVNULL,
                                stderr=subprocess.PIPE, text=True)
     world.stack.enter_context(program)
     world.stack.callback(program.kill)
-    node = start_agent(world, "a", "--shards", "door,yard,gate,roof", groups=("cameras",))
+    node = start_agent(world, "a", "--shards", "door,yard,gate,roof", "--never", groups=("cameras",))
     world.wait("balance", 20, lambda: sorted(map(str, ask(node, "shards")["owners"])) == list("aacc"))
-    world.wait("the program's leadership", 20, lambda: ctl(node, "handover", "--steady", "c").returncode == 0)
+    check(world.await_event("steady-ping", 15, node=node)["leader"] == "c", "the program does not lead")
     return program, node
 
 
-@case(seconds=10, timing=Timing(10, 1.5))
+@case(seconds=20, timing=Timing(10, 1.5))
 def shards_shutdown_stalled(world: World) -> None:
     """The hand-over and the close share the 2 s of a shutdown, even if the broker does not respond."""
     broker = world.start_broker()
@@ -233,10 +234,12 @@ def shards_shutdown_stalled(world: World) -> None:
     broker.thaw()
 
 
-@case(seconds=10, timing=Timing(10, 1.5))
+@case(seconds=25, timing=Timing(10, 1.5))
 def shards_library_shutdown(world: World) -> None:
     """A shutdown ends the leadership at once, and the shards have their next owner when it ends."""
-    program, node = start_example(world)
+    program, _ = start_example(world)
+    node = start_agent(world, "b", groups=("cameras",))
+    wait_until(world.await_event("steady-ping", 10, node=node).mono + 3 * world.timing.gap)  # its first wait (L1)
     start = now()
     program.terminate()
     check(program.wait(10) == 0, "the program has failed")

@@ -7,7 +7,7 @@ import referee
 from case_handover import FIVE, GROUPS, Group, MISSED_MAX, SLOW, trials_of_one
 from case_turns import as_json
 from cases import case
-from clock import ALLOWANCE, check, check_duration, now
+from clock import ALLOWANCE, check, check_duration, now, wait_until
 from processes import Event, Node
 from world import NAMED, Timing, World, side_by_side
 
@@ -38,7 +38,7 @@ def follow(world: World, end: Callable[[Node], float]) -> float:
     return heir.mono - at
 
 
-def check_followed(world: World, end: Callable[[Node], float]) -> None:
+def check_followed(world: World, end: Callable[[Node], float], gaps: float) -> None:
     took: list[float] = []
 
     def one_group(inner: World) -> None:
@@ -52,29 +52,31 @@ def check_followed(world: World, end: Callable[[Node], float]) -> None:
     gap, median = world.timing.gap, statistics.median(took)
     world.note(f"the next one after {median / gap:.2f} gap, at most {max(took) / gap:.2f}, "
                f"of {len(took)}")
-    check_duration(median, 1.3 * gap + ALLOWANCE, f"{median:.3f} s is more than 1.3 gap")
+    check_duration(median, gaps * gap + ALLOWANCE, f"{median:.3f} s is more than {gaps} gap")
 
 
 @case(seconds=20)
 def steady_killed(world: World) -> None:
-    """Killed with -9, at any time: the next one leads within 1.3 gap."""
+    """Killed with -9, at any time: the next one leads within 3 gap, which is the lease and a gap."""
     world.timing = NAMED
-    check_followed(world, Node.kill)
+    check_followed(world, Node.kill, 3)
 
 
 @case(seconds=20)
 def steady_ended(world: World) -> None:
-    """Ended with SIGTERM: the same."""
+    """Ended with SIGTERM: the next one leads within 1.3 gap."""
     world.timing = NAMED
-    check_followed(world, Node.terminate)
+    check_followed(world, Node.terminate, 1.3)
 
 
 @case(seconds=30)
 def steady_default(world: World) -> None:
-    """With the default cycle and gap: less than 2 s after a kill."""
+    """With the default cycle and gap: within the lease of 3 s after a kill."""
     world.timing = Timing(10.0, 1.5)
     world.start_broker()
     world.group(FIVE)
+    # The leader's last claim names no deputy, so all wait a gap longer for its lease (L1).
+    wait_until(world.await_event("steady", world.timing.turn_max).mono + 2 * world.timing.gap)
     took = follow(world, Node.kill)
     world.note(f"the next one after {took:.2f} s")
     check_duration(took, 2 * world.timing.gap + ALLOWANCE, f"{took:.3f} s until the next one")

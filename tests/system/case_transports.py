@@ -15,7 +15,7 @@ WEBSOCKET_WARNING = "several packets in one frame"
 
 @case(seconds=1)
 def check_bounds_follow_the_transport(world: World) -> None:
-    """Only a transport that detects crashes shortens the failover, and only one without TCP shortens the gap."""
+    """Only a transport that detects crashes hastens the next turn, and only one without TCP shortens the gap."""
     for url, detects_crashes, gap in (
         (f"local:{world.dir}/bus", True, 0.12),
         ("mqtt://127.0.0.1:1", True, 0.3),
@@ -26,6 +26,8 @@ def check_bounds_follow_the_transport(world: World) -> None:
         done = world.run("--check", "-g", "g", "-t", url, "--profile", "lan")
         check(done.returncode == 0 and f"gap {gap} s" in done.stdout, f"{url}: {done.stdout}{done.stderr}")
         killed, silent = re.findall(r"failover, (?:process killed|host silent): at most ([\d.]+)", done.stdout)
+        check(killed == silent, f"{url}: {done.stdout}")
+        killed, silent = re.findall(r"next turn, (?:process killed|host silent): at most ([\d.]+)", done.stdout)
         check((float(killed) < float(silent)) == detects_crashes, f"{url}: {done.stdout}")
 
 

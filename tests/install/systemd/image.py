@@ -13,6 +13,7 @@ from clock import Failure
 from processes import ROOT
 
 RELEASES = {path.parent.name: path.read_text().split()[-1] for path in ROOT.glob("tests/compat/*/commit.txt")}
+PREVIOUS = max(RELEASES, key=lambda version: [int(number) for number in version.split(".")])
 GUEST_PACKAGES = "systemd, systemd-sysv, dbus, polkitd, iproute2, iputils-ping, curl, nginx, sudo"
 BROKER_PACKAGES = "mosquitto, mosquitto-clients"
 

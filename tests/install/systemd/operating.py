@@ -8,11 +8,11 @@ import image
 import manual
 from clock import check
 from guest import Guest, wait
+from image import PREVIOUS
 from processes import ROOT
 from services import ADDRESS, Pair
 from tutorial import await_full_redundancy, type_blocks
 
-PREVIOUS = "0.12.0"
 OUTAGE_MAX_S = 3
 NGINX_LOG = """[Service]
 ExecStartPre=/bin/sh -c 'echo start %H >>/shared/nginx.log'

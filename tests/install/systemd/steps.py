@@ -4,7 +4,7 @@
   tutorial  builds the Debian package, and types doc/failover/tutorial.md and the broker's recipe
   operating upgrades a running voting pair of the last release as NEWS says, and types doc/failover/operating.md
   upgrade   upgrades a `minimal` group, a pair, two lines and a fleet of the last release, and watches the alerts
-  package   upgrades the tutorial's set-up of release 0.3.0, types a key rotation, and tests the units and scripts
+  package   upgrades the units of the last release, types a key rotation, and tests the units and scripts
   services  runs a `service` section with nginx through faults, upgrades and reboots
   database  runs PostgreSQL on a Filesystem resource through a hand-over, reloads, an upgrade and a reboot
   notification  delivers an incident by webhook and mail, after an outage of the servers and a power cut
@@ -142,14 +142,15 @@ class Site:
         self.everywhere(f"systemctl start {UNITS}")
 
 
-def earlier_tutorial(site: Site) -> None:
-    """the tutorial of release 0.3.0, with the package of that release"""
-    page = image.released_file("0.3.0", "doc/tutorial.md")
+def previous_units(site: Site) -> None:
+    """with the previous release's package, the units for a role and an address run nginx on one host"""
+    site.everywhere(f"cp /shared/{image.PREVIOUS}/actord_*.deb .; apt-get install -y ./actord_*.deb")
     for guest in site.guests:
-        guest.run("cp /shared/0.3.0/actord_*.deb .")
-    for block in (fence[3] for fence in manual.FENCED.finditer(page)):
-        if block.startswith("# on every host"):
-            site.everywhere(block)
+        guest.write("/etc/actord/actord.conf", CONFIG + "group web { }")
+        guest.write("/etc/actord/vip-web.conf", f"ADDRESS={ADDRESS}/24\nDEVICE=eth0")
+        guest.write("/etc/systemd/system/nginx.service.d/role.conf", "[Unit]\nPartOf=actord-role@web.target")
+    site.everywhere("systemctl disable --now nginx; hostname >/var/www/html/index.html")
+    site.everywhere(f"systemctl add-wants actord-role@web.target nginx.service; systemctl enable --now {UNITS}")
     site.leader()
 
 
@@ -418,9 +419,9 @@ def remove_and_purge(site: Site) -> None:
 
 
 def upgrade(site: Site) -> None:
-    """an upgrade from 0.2.0 keeps the configuration and restarts the running units"""
+    """an upgrade from the previous release keeps the configuration and restarts the running units"""
     guest = site.guests[0]
-    guest.run("dpkg -i /shared/0.2.0/actord_*.deb; systemctl daemon-reload")
+    guest.run(f"dpkg -i /shared/{image.PREVIOUS}/actord_*.deb; systemctl daemon-reload")
     guest.write("/etc/actord/actord.conf", CONFIG + "group alone { }")
     guest.run("systemctl enable --now actord actord-role@alone")
     guest.run("dpkg -i actord_*.deb")
@@ -457,7 +458,7 @@ def core_alone(site: Site) -> None:
 
 
 PACKAGE_STEPS = (
-    earlier_tutorial,
+    previous_units,
     rolling_upgrade,
     power_cut,
     orderly_ends,
@@ -497,9 +498,7 @@ def prepare(keep: pathlib.Path, part: str, directory: pathlib.Path) -> tuple[pat
     """Fills the guests' /shared, and returns their system and the packages."""
     (directory / "shared").mkdir()
     if part in ("package", "operating", "upgrade"):
-        versions = ("0.2.0", "0.3.0") if part == "package" else (operating.PREVIOUS,)
-        packages = {version: image.released_package(keep, version) for version in versions}
-        packages["new"] = image.current_package(keep)
+        packages = {image.PREVIOUS: image.released_package(keep, image.PREVIOUS), "new": image.current_package(keep)}
         system = image.guest_system(keep, packages["new"])
     elif part in ("services", "tutorial", "line", "members"):
         packages = {"new": image.current_package(keep)}

@@ -9,8 +9,8 @@ import image
 import manual
 from clock import check
 from guest import Guest, wait
+from image import PREVIOUS
 from notification import WEBHOOK
-from operating import PREVIOUS
 from services import ADDRESS, CONFIG, Pair
 
 GROUP = "backup"  # the ACL's group
@@ -76,12 +76,17 @@ def start_previous(pair: Pair, settings: str, user: str | None = None) -> None:
     wait("the verdict ok", 60, lambda: all(host.succeeds("actorctl check") for host in hosts))
 
 
+def check_upgraded(pair: Pair, host: Guest) -> None:
+    """Compares the programs, because both packages have the same version until the next release raises it."""
+    host.run(f"dpkg-deb --fsys-tarfile {pair.package} | tar -xO ./usr/bin/actord | cmp - /proc/$(pidof actord)/exe")
+
+
 def upgrade(pair: Pair, hosts: Sequence[Guest]) -> None:
     """The package restarts the agent, so each host leaves once, gracefully. Any other leave is false."""
     expected = changes(pair)
     for host in hosts:
         host.run(manual.block("operating-upgrade"))
-        host.run(f"! /proc/$(pidof actord)/exe --version | grep -F {PREVIOUS}")
+        check_upgraded(pair, host)
         expected += [f"{host.name} left", f"{host.name} joined"]
         time.sleep(CALM_S)
         check(changes(pair) == expected, f"after the upgrade of {host.name}, the topic has {changes(pair)}")
@@ -135,7 +140,8 @@ def lines(pair: Pair) -> None:
     for host in (standby, leader):
         host.run(f"apt-get install -y {pair.package}; systemctl restart line")
         time.sleep(CALM_S)
-        host.run(f"actorctl -s /run/line check; ! /proc/$(pidof actord)/exe --version | grep -F {PREVIOUS}")
+        host.run("actorctl -s /run/line check")
+        check_upgraded(pair, host)
         expected += [f"{host.name} left", f"{host.name} joined"]
         check(changes(pair) == expected, f"after the upgrade of {host.name}, the topic has {changes(pair)}")
     check(starts.read_text().split() == [leader.name, standby.name], f"the command's starts: {starts.read_text()}")

@@ -114,7 +114,7 @@ def role_passes_nodes_without_workers(world: World) -> None:
 def working_program_keeps_the_role(world: World) -> None:
     """The role stays through a retry after an exception, a thread that returns, work without a block after an
     exception, and the failure of one of two loops."""
-    a = start_node(world, "a", "pass")
+    a = start_node(world, "a", "actor.may_act(Role.STEADY)")  # a program that has not asked would give way to b
     epoch = a.until("actor.epoch")
     b = start_node(world, "b", "start(in_block)")
     b.until("actor.steady_leader == 'a'")

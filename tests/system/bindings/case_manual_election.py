@@ -65,10 +65,10 @@ def election_in_python(world: World) -> None:
 
 
 @case(seconds=60, timing=DEFAULTS)
-def election_in_python_with_hold(world: World) -> None:
-    """With hold=yes in its URL, the program stays in its block through a restart of the broker."""
+def election_in_python_outlasts_the_broker(world: World) -> None:
+    """With a lease of 10 s, the program stays in its block through a restart of the broker."""
     world.start_broker()
-    source = manual.block("election-python").replace(BROKER, BROKER + "?hold=yes").replace("lease=3", "lease=10")
+    source = manual.block("election-python").replace("lease=3", "lease=10")
     source += '        print("the role has ended", flush=True)\n'
     copies = [start(world, name, source) for name in ("one", "two")]
     leader = await_work(world, copies)

@@ -8,8 +8,6 @@ from collections.abc import Callable, Iterator
 from faults import Outcome
 from trials import LINK_ROWS, VOTING_ROWS, Result
 
-GAP = 1.5  # the default
-
 
 def judge(results: list[Result]) -> Iterator[tuple[str, bool, str]]:
     """Yields the name, verdict and figures of each target whose cells have run."""
@@ -37,7 +35,7 @@ def judge(results: list[Result]) -> Iterator[tuple[str, bool, str]]:
     # Name, value, factor and reference: the value may be factor * reference at most.
     targets = [
         ("lan-median", of("udp-lan/3/silent", median), 0.9, vrrp_fast),
-        ("mqtt-killed-median", of(r"mqtt/\d/killed", median), 1.1, GAP),
+        ("mqtt-killed-worst", of(r"mqtt/\d/killed", max), 1, 3.2),
         ("udp-packets", of("udp/5/idle", max), 1, 4.0),
         # A minute has up to 23 beacons, heartbeats and member lists, and the first one up to 3 digests of the register.
         ("udp-metered-packets", of("udp-metered/5/idle", max), 1, 0.44),

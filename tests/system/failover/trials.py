@@ -50,10 +50,6 @@ VOTING_ROWS = (
 VOTING_CABLE = Row("vote-cable", "cable", (2,), votes=True, witness=True)  # a host's death removes the carrier
 HOOK_ROWS = tuple(dataclasses.replace(row, name=f"{row.name}-hooks", hooks=True) for row in ROWS)
 SERVE_ROWS = (Row("udp-serve", "udp", (2,), is_declared=True), Row("mqtt-serve", "mqtt", (2,), is_declared=True))
-HOLD_ROWS = (
-    Row("mqtt-hold", "mqtt", (2,), ("--hold",)),
-    Row("mqtt-hold-serve", "mqtt", (2,), ("--hold",), is_declared=True),
-)
 PREDICTION_ROWS = (
     Row("udp-predict", "udp", (2, 3), KEY, is_declared=True),
     Row("mqtt-predict", "mqtt", (2, 3), KEY, is_declared=True),
@@ -72,6 +68,7 @@ METERED = (
 )
 
 GRACE = 10.0
+SETTLING_SECONDS = 15.0  # the hosts announce their job and its first start in that time
 IDLE_SECONDS = 60.0
 LOSS_SECONDS = 600.0
 LOSS_PERCENT = 5.0
@@ -154,6 +151,7 @@ def play_idle(fleet: Fleet, _number: int, _count: int) -> Figure:
     for host in fleet.lan.hosts:  # router solicitations are not the group's packets
         host.run("sh", "-c", "echo 1 >/proc/sys/net/ipv6/conf/eth0/disable_ipv6")
     fleet.start()
+    time.sleep(SETTLING_SECONDS)
     start, before = now(), fleet.packets()
     time.sleep(IDLE_SECONDS)
     return Figure((fleet.packets() - before) / (now() - start), "packets/s")
@@ -174,7 +172,7 @@ def play_loss(fleet: Fleet, _number: int, _count: int) -> Figure:
 def matrix() -> list[Cell]:
     return [
         fault_cell(row, size, fault)
-        for row in (*ROWS, *LINK_ROWS, *SERVE_ROWS, *HOLD_ROWS)
+        for row in (*ROWS, *LINK_ROWS, *SERVE_ROWS)
         for size in row.sizes
         for fault in FAULTS
         if fault.applies_to(row)
@@ -185,7 +183,7 @@ def services() -> list[Cell]:
     """The smallest fleet of each row, and for `run` one of three, where the leader has a choice."""
     return [
         fault_cell(row, size, fault)
-        for row in (*ROWS, *HOOK_ROWS, *SERVE_ROWS, HOLD_ROWS[1])
+        for row in (*ROWS, *HOOK_ROWS, *SERVE_ROWS)
         for size in sorted({row.sizes[0], row.sizes[0] if row.hooks else 3})
         for fault in SERVICE_FAULTS
         if fault.applies_to(row)
