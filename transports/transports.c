@@ -100,15 +100,16 @@ void transport_doubt_record(const struct actor_transport_ops *ops,
 }
 
 void transport_prepare_leave(const struct actor_transport_ops *ops,
-                             struct actor_transport *transport, const char *group)
+                             struct actor_transport *transport, const char *group, bool has_failed)
 {
 #ifdef HAVE_SERF
     if (ops == &transport_serf) {
-        transport_serf_prepare_leave(transport, group);
+        transport_serf_prepare_leave(transport, group, has_failed);
     }
 #else
     (void)ops;
     (void)transport;
     (void)group;
+    (void)has_failed;
 #endif
 }

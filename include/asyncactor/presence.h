@@ -53,6 +53,10 @@ typedef void actor_late_left_fn(void *context, const char *name);
 void actor_config_set_late_left(struct actor_config *config, actor_late_left_fn *on_late_left,
                                 void *context);
 
+// Marks the program as failed, before it stops its work and leaves the group. Its roles pass at
+// once, as at any stop, but the other nodes report its leave as "lost", like that of a crash.
+void actor_set_failed(struct actor *actor);
+
 // Calls `tell`, with index 0, for each other node whose presence record names this group. Such a
 // node may be dead, since a broker can keep a record without its will. Records are not
 // authenticated, so a group with a key has none.

@@ -104,10 +104,11 @@ bool same_message(const struct message *a, const struct message *b)
         return name_equal(a->node, b->node);
     case MESSAGE_VERS:
         return name_equal(a->node, b->node) && a->nonce == b->nonce && a->unready == b->unready &&
-               a->asks == b->asks && a->left == b->left && a->rules == b->rules &&
-               a->epoch == b->epoch && a->use == b->use && name_equal(a->successor, b->successor) &&
-               name_equal(a->follows, b->follows) && same_wish(a->preference, b->preference) &&
-               a->away_s == b->away_s && params_compare(&a->params, &b->params) == 0;
+               a->asks == b->asks && a->left == b->left && a->failed == b->failed &&
+               a->rules == b->rules && a->epoch == b->epoch && a->use == b->use &&
+               name_equal(a->successor, b->successor) && name_equal(a->follows, b->follows) &&
+               same_wish(a->preference, b->preference) && a->away_s == b->away_s &&
+               params_compare(&a->params, &b->params) == 0;
     case MESSAGE_PING:
         return name_equal(a->node, b->node) && same_turn(a, b);
     case MESSAGE_HIST:

@@ -308,7 +308,8 @@ static void pass_change(int agent, const struct event *event)
     static const enum name_reason reasons[] = {
         [MEMBER_NEW] = NAME_NEW,         [MEMBER_RETURNED] = NAME_RETURNED,
         [MEMBER_LEFT] = NAME_LEFT,       [MEMBER_LOST] = NAME_LOST,
-        [MEMBER_EXPIRED] = NAME_EXPIRED, [MEMBER_SEND_ONLY] = NAME_DEAF};
+        [MEMBER_EXPIRED] = NAME_EXPIRED, [MEMBER_SEND_ONLY] = NAME_DEAF,
+        [MEMBER_FAILED] = NAME_LOST};
     const struct change change = {.member = {event->who.text[0]},
                                   .is_join = event->type == EVENT_JOIN,
                                   .reason = reasons[event->member_reason]};

@@ -555,7 +555,7 @@ TEST(prepared_leave_stops_the_stream_before_the_goodbye)
     struct fake_agent fake;
     start_fake(&a, &fake);
     uint64_t first = fake.stream;
-    transport_serf_prepare_leave(a.transport, "g");
+    transport_serf_prepare_leave(a.transport, "g", false);
     host_say(&a, "g", "bye");
     RUN_UNTIL(fake.events == 1, SOON_MS);
     ck_assert_uint_eq(fake.stopped, first);
@@ -577,7 +577,7 @@ TEST(goodbye_is_sent_before_an_abrupt_close)
     struct fake_agent fake;
     start_fake(&a, &fake);
     fake.ignored = "stop"; // a second response would meet a reset connection
-    transport_serf_prepare_leave(a.transport, "g");
+    transport_serf_prepare_leave(a.transport, "g", false);
     host_say(&a, "g", "bye");
     host_close(&a, false);
     RUN_UNTIL(fake.events == 1, SOON_MS);
@@ -612,7 +612,7 @@ TEST(prepared_leave_keeps_the_stream_while_an_earlier_echo_is_due)
     struct fake_agent fake;
     start_fake(&a, &fake);
     host_say(&a, "g", "earlier");
-    transport_serf_prepare_leave(a.transport, "g");
+    transport_serf_prepare_leave(a.transport, "g", false);
     host_say(&a, "g", "bye");
     host_leave(&a, "g");
     settle(&a);
@@ -684,7 +684,7 @@ TEST(orderly_close_waits_for_the_confirmation_of_the_goodbye, .loops = 2)
     struct fake_agent fake;
     start_without_pings(&a, &fake);
     fake.ignored = _i == 0 ? NULL : "event";
-    transport_serf_prepare_leave(a.transport, "g");
+    transport_serf_prepare_leave(a.transport, "g", false);
     host_say(&a, "g", "bye");
     host_close(&a, true);
     if (_i == 1) {

@@ -463,6 +463,20 @@ TEST(h2_turn_ends_early_when_the_head_is_unready_leaves_or_hands_over, .loops = 
     ck_first_beacon_at(inputs[_i].at);
 }
 
+// A head that is merely reported as gone would keep its turn for a keepalive.
+TEST(h2_head_that_has_failed_is_lost_but_frees_its_turn_at_once)
+{
+    script_config(s)->takeover = TAKEOVER_AFTER_LEASE;
+    script_config(s)->keepalive_ns = 3 * NS_PER_S;
+    given_head_h_at(5);
+    script_show_members(s);
+    hear_failed(s, "h", 5);
+    at(s, 5.1);
+    const char *lines = transcript(s);
+    ck_assert(has_line(lines, "leave h lost"));
+    ck_assert_ptr_nonnull(strstr(lines, "5.000 > ping"));
+}
+
 TEST(h2_head_without_a_value_causes_no_takeover_by_reporting_unready)
 {
     join(s, "hk", hear_ping, -1, "h k m");

@@ -213,6 +213,7 @@ const char *member_text(enum member_reason reason)
     case MEMBER_LEFT:
         return "left";
     case MEMBER_LOST:
+    case MEMBER_FAILED:
         return "lost";
     case MEMBER_EXPIRED:
         return "expired";

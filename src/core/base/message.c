@@ -4,7 +4,7 @@
 void message_clear(struct message *m)
 {
     m->nonce = 0;
-    m->unready = m->asks = m->left = m->minimal = m->shared = false;
+    m->unready = m->asks = m->left = m->failed = m->minimal = m->shared = false;
     m->turn = 0;
 #if CORE_HAS_LEASE
     m->epoch = 0;

@@ -178,6 +178,7 @@ struct message {
     // them respond (rule X1).
     bool asks;
     bool left;    // the sender leaves the group
+    bool failed;  // with `left`: the sender's program has failed (rule J2)
     bool minimal; // the sender needs member lists only after a change (rule S9)
     // The sender's chosen successor, if any: for the turn in a `vers` (rule H2), or for the steady
     // role in a `release` (rule L5).

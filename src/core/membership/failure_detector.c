@@ -119,6 +119,12 @@ static bool ask_first(struct engine *e, struct node *node)
     return CORE_HAS_LEASE && (node->is_suspect || node->is_leave_tentative);
 }
 
+// Whether the member has sent `left`, and so has stopped its work, even if it has failed (rule J2).
+static bool is_announced(enum member_reason reason)
+{
+    return reason == MEMBER_LEFT || reason == MEMBER_FAILED;
+}
+
 static void mark_gone(struct engine *e, node_id id, enum member_reason reason, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -127,7 +133,7 @@ static void mark_gone(struct engine *e, node_id id, enum member_reason reason, s
         node->gone_ns = e->now_ns;
     }
     node->stays_in_rotation = false;
-    if (reason == MEMBER_LEFT) {
+    if (is_announced(reason)) {
         node->has_left = true;
     }
 
@@ -144,7 +150,7 @@ static void note_gone(struct engine *e, node_id id, enum member_reason reason, s
     nodes_get(&e->nodes, id)->present = false;
     mark_gone(e, id, reason, fx);
     if (ring_at(&e->turn.ring, 0) == id) {
-        handover_start(e, reason == MEMBER_LEFT);
+        handover_start(e, is_announced(reason));
     }
 }
 
@@ -411,7 +417,7 @@ bool failure_detector_left(struct engine *e, const struct message *m, struct eff
 
     absence_received(e, id, m->away_s);
     bool drained = drain_left(e, id);
-    note_gone(e, id, MEMBER_LEFT, fx);
+    note_gone(e, id, m->failed ? MEMBER_FAILED : MEMBER_LEFT, fx);
     return drained;
 }
 

@@ -514,6 +514,8 @@ static enum drop read_entry(struct reader *r, enum key key, struct members_buffe
         return read_negated(r, &m->unready);
     case KEY_LEFT:
         return read_bool(r, &m->left);
+    case KEY_FAILED:
+        return read_bool(r, &m->failed);
     case KEY_SUCCESSOR:
         return read_name(r, &m->successor);
     case KEY_FOLLOWS:

@@ -242,6 +242,7 @@ static void write_entry(struct writer *w, enum key key, const struct message *m)
     case KEY_READY: // written only when false
     case KEY_OVERRIDE:
     case KEY_LEFT:
+    case KEY_FAILED:
     case KEY_NEVER:
     case KEY_PREEMPT:
     case KEY_MINIMAL:
@@ -274,7 +275,7 @@ static bool needs_override(const struct params *p)
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
 }
 
-enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 36 : 17 };
+enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 37 : 17 };
 
 // Lists the optional keys that the message needs, in wire order. KEY_COUNT ends the list.
 static void list_optional_keys(const struct message *m, enum key optional[OPTIONAL_KEYS_MAX + 1])
@@ -322,6 +323,7 @@ static void list_optional_keys(const struct message *m, enum key optional[OPTION
         {KEY_UNSAFE, is_lease && m->lease.unsafe > 0},
         {KEY_PROOF, is_lease && m->lease.proof > 0},
         {KEY_CONNECTION, is_lease && m->lease.connection > 0},
+        {KEY_FAILED, is_vers && m->failed},
 #endif
     };
     for (int i = 0; i < OPTIONAL_KEYS_MAX; i++) {

@@ -58,6 +58,7 @@ const struct name schema_key_names[KEYS_NAMED] = {
     [KEY_UNSAFE] = {"unsafe", 6},
     [KEY_PROOF] = {"proof", 5},
     [KEY_CONNECTION] = {"conn", 4},
+    [KEY_FAILED] = {"failed", 6},
 #endif
 };
 

@@ -61,6 +61,7 @@ enum key {
     KEY_UNSAFE,
     KEY_PROOF,
     KEY_CONNECTION,
+    KEY_FAILED, // of `vers`; a build without leases reports no reason for a leave
     KEY_COUNT
 };
 

@@ -313,6 +313,19 @@ static bool is_refusal(int error)
            error != -EDESTADDRREQ && error != -ENOKEY;
 }
 
+// Adds to the engine's `vers` what only the library knows.
+static struct message complete_vers(const struct actor *actor, const struct message *from)
+{
+    struct message vers = *from;
+    // A station's parameters must never replace a member's, so it sends them only as a probe, which
+    // every release ignores (rule V1).
+    if (actor->is_stand_in) {
+        vers.asks = true;
+    }
+    vers.failed = vers.left && actor->has_failed;
+    return vers;
+}
+
 void driver_send(struct actor *actor, const struct message *message, int64_t now_ns)
 {
     const struct actor_link *link = actor->link;
@@ -322,13 +335,10 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
         // effect.
         return;
     }
-    // A station's parameters must never replace a member's, so it sends them only as a probe, which
-    // every release ignores (rule V1).
-    struct message probe;
-    if (actor->is_stand_in && message->type == MESSAGE_VERS) {
-        probe = *message;
-        probe.asks = true;
-        message = &probe;
+    struct message vers;
+    if (message->type == MESSAGE_VERS) {
+        vers = complete_vers(actor, message);
+        message = &vers;
     }
     size_t len = packet_encode(link, message, packet);
     if (len == 0) {
@@ -606,7 +616,8 @@ static void update_groups(struct actor *actor, int64_t now_ns)
 void driver_step(struct actor *actor, const struct input *input)
 {
     if (input->type == INPUT_STOP && link_is_open(actor->link)) {
-        transport_prepare_leave(actor->link->ops, actor->link->transport, actor->group);
+        transport_prepare_leave(actor->link->ops, actor->link->transport, actor->group,
+                                actor->has_failed);
     }
     deliver_ack(actor, input->now_ns);
     update_wall_clock(actor, input->now_ns);

@@ -79,6 +79,8 @@ static const char *leave_cause(enum member_reason reason)
     switch (reason) {
     case MEMBER_LEFT:
         return "left the group";
+    case MEMBER_FAILED:
+        return "left the group after a failure";
     case MEMBER_LOST:
         return "lost its connection";
     case MEMBER_EXPIRED:

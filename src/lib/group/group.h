@@ -113,6 +113,7 @@ struct actor {
     void *late_left_context;
     bool silent;      // this node has stopped sending, because another node has its name
     bool is_stand_in; // this is the membership with which a station has stepped in
+    bool has_failed;  // see actor_set_failed()
     bool emits_raw;   // the application wants raw events
     bool is_handshake_unacked;
     // True once the warning about missing acknowledgements (rule J3) has been logged. Reset when

@@ -132,10 +132,10 @@ static void note_sender(struct actor *actor, const struct message *m)
     }
 }
 
-// Whether the message is the `left` of a process that has already left for another reason.
+// Whether the message is the orderly `left` of a process that has already left for another reason.
 static bool is_late_left(const struct actor *actor, const struct message *m)
 {
-    if (m->type != MESSAGE_VERS || !m->left || m->away_s > 0) {
+    if (m->type != MESSAGE_VERS || !m->left || m->failed || m->away_s > 0) {
         return false;
     }
     if (peer_events_is_member(&actor->peer_events, m->node)) {

@@ -160,7 +160,7 @@ static void put_message(struct out *out, const struct message *m)
     } else if (m->type == MESSAGE_VERS && m->asks) {
         put(out, " asks");
     } else if (m->type == MESSAGE_VERS && m->left) {
-        put(out, " left");
+        put(out, m->failed ? " left failed" : " left");
         put_name(out, m->successor.len > 0 ? " heir " : "", m->successor);
     } else if (m->type == MESSAGE_VERS && m->successor.len > 0) {
         put_name(out, " heir ", m->successor);
