@@ -8,6 +8,11 @@ bool holds_lease(const struct engine *e)
     return e->lease.state == LEASE_LEADING || e->lease.state == LEASE_STOPPING;
 }
 
+bool lease_covers_work(const struct engine *e)
+{
+    return holds_lease(e) || e->lease.state == LEASE_LAPSING;
+}
+
 bool has_promised_heartbeat(const struct engine *e)
 {
     return e->liveness.promised_ms > 0;

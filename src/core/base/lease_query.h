@@ -9,6 +9,10 @@
 // waiting for its service to stop (rule L7).
 bool holds_lease(const struct engine *e);
 
+// Whether the application may still work under this node's lease: the node holds that, or has
+// yielded and lets it run out (rule L7).
+bool lease_covers_work(const struct engine *e);
+
 // Whether this node's last `release` has promised another message (rule H5).
 bool has_promised_heartbeat(const struct engine *e);
 

@@ -91,7 +91,7 @@ static void report(struct engine *e, struct effects *fx)
 static void report_end(struct engine *e, enum untag_reason reason, struct name rival,
                        struct effects *fx)
 {
-    if (holds_lease(e) || e->lease.state == LEASE_LAPSING) {
+    if (lease_covers_work(e)) {
         struct event *event =
             emit_event(fx, e->lease.state == LEASE_LEADING ? EVENT_UNSTEADY : EVENT_STOPPING);
         event->reason = reason;

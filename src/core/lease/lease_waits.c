@@ -341,6 +341,12 @@ const struct lease_wait *lease_waits_leader(const struct engine *e)
     return NULL;
 }
 
+bool lease_waits_follows_namesake(const struct engine *e, uint64_t nonce)
+{
+    const struct lease_wait *wait = lease_waits_leader(e);
+    return wait != NULL && wait->who == SELF && wait->nonce == nonce;
+}
+
 int64_t lease_waits_leader_until_ns(const struct engine *e)
 {
     const struct lease_wait *wait = lease_waits_leader(e);

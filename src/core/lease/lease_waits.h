@@ -56,6 +56,9 @@ int64_t lease_waits_last_end_ns(const struct engine *e);
 // The entry for the current leader's unexpired lease, or NULL.
 const struct lease_wait *lease_waits_leader(const struct engine *e);
 
+// Whether that leader is another process of this node's name, which has `nonce` (rule J5).
+bool lease_waits_follows_namesake(const struct engine *e, uint64_t nonce);
+
 // Returns when the lease of that leader ends at the latest, or 0 if there is no such leader.
 int64_t lease_waits_leader_until_ns(const struct engine *e);
 
