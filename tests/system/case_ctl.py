@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """actorctl: what it shows, changes and says."""
+import itertools
 import json
 import os
 import pty
@@ -188,16 +189,21 @@ def ctl_finds(world: World) -> None:
 
 @case(seconds=5, long_lease=True)
 def ctl_watch_returns(world: World) -> None:
-    """watch goes on when its agent is started anew."""
+    """watch goes on when its agent is started anew, and reports the gap."""
     node = start_agent(world, "a")
     with subprocess.Popen([ACTORCTL, "--socket", node.socket, "--json", "watch"], text=True,
-                          stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as watch:
-        kinds = (json.loads(line)["event"] for line in watch.stdout)
-        check(next(kinds) == "state", "begins with another event")
+                          stdout=subprocess.PIPE, stderr=subprocess.PIPE) as watch:
+        events = (json.loads(line) for line in watch.stdout)
+        check(next(events)["event"] == "state", "begins with another event")
         node.kill()
         start_agent(world, "a")
-        check("state" in kinds, "no state of the new one")
+        meanwhile = list(itertools.takewhile(lambda event: event["event"] != "state", events))
+        is_running = watch.poll() is None
         watch.kill()
+        check(is_running, "no state of the new one")
+        gaps = [(event["group"], event["node"]) for event in meanwhile if event["event"] == "lost"]
+        check(gaps == [("g", "a")], f"the gaps are {gaps}")
+        check(watch.stderr.read().count("events are missing") == 1, "standard error does not report one gap")
 
 
 @case(seconds=2)

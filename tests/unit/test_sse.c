@@ -58,11 +58,11 @@ TEST(they_may_come_byte_by_byte)
 
 TEST(a_piece_is_forgotten_with_its_stream)
 {
-    read_text("id: 5\ndata: half");
+    read_text("id: 4\n\nid: 5\ndata: half");
     sse_restart(&sse);
     read_text("data: whole\n\n");
     ck_assert_str_eq(heard, "[whole]");
-    ck_assert_str_eq(sse.id, "5");
+    ck_assert_str_eq(sse.id, "4");
 }
 
 TEST(a_long_event_is_read_whole)

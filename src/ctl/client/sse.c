@@ -37,6 +37,7 @@ static const char *value_of(const char *line, const char *field)
 
 static void end_event(struct sse *sse, sse_event_fn *on_event, void *context)
 {
+    memcpy(sse->id, sse->next_id, sizeof sse->id);
     if (sse->data_len > 0 && !sse->is_too_long) {
         sse->text[sse->data_len - 1] = '\0'; // end the string in place of the final newline
         on_event(context, sse->text);
@@ -65,7 +66,7 @@ static void end_line(struct sse *sse, sse_event_fn *on_event, void *context)
     const char *line = sse->text + sse->data_len;
     const char *data = value_of(line, "data"), *id = value_of(line, "id");
     if (id != NULL && strlen(id) < sizeof sse->id) {
-        memcpy(sse->id, id, strlen(id) + 1);
+        memcpy(sse->next_id, id, strlen(id) + 1);
     } else if (data != NULL) {
         append_data(sse, data);
     }
@@ -90,6 +91,7 @@ bool sse_read(struct sse *sse, const char *bytes, size_t len, sse_event_fn *on_e
 
 void sse_restart(struct sse *sse)
 {
+    memcpy(sse->next_id, sse->id, sizeof sse->id);
     sse->data_len = sse->line_len = 0;
     sse->is_too_long = false;
 }

@@ -14,7 +14,8 @@ struct sse {
     char *text; // the data of the current event, followed by the current line
     size_t data_len, line_len, capacity;
     bool is_too_long;
-    char id[SSE_ID_MAX_BYTES]; // the last event ID received, for Last-Event-ID; "": none
+    char id[SSE_ID_MAX_BYTES];      // the ID of the last whole event, for Last-Event-ID; "": none
+    char next_id[SSE_ID_MAX_BYTES]; // becomes `id` at the end of the current event
 };
 
 // Receives the data of one event. The data is NUL-terminated and valid only during the call.
@@ -24,7 +25,7 @@ typedef void sse_event_fn(void *context, const char *data);
 bool sse_read(struct sse *sse, const char *bytes, size_t len, sse_event_fn *on_event,
               void *context);
 
-// Discards a partial event after the stream has ended. Keeps the last event ID.
+// Discards a partial event after the stream has ended. A resumed stream repeats that event.
 void sse_restart(struct sse *sse);
 
 void sse_free(struct sse *sse);

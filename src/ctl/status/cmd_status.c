@@ -308,7 +308,8 @@ static void print_line(const json_t *event)
 
 struct watch {
     const struct args *args;
-    json_t *roles; // on a terminal: the last event that was shown about each group's steady role
+    json_t *roles;  // on a terminal: the last event that was shown about each group's steady role
+    bool has_begun; // the first `state` has arrived
 };
 
 static bool is_one_of(const char *name, const char *const *names)
@@ -338,9 +339,8 @@ static bool is_routine(json_t *roles, const json_t *event, const char *name)
     return is_same;
 }
 
-static void on_event(void *context, const json_t *event)
+static void print_event(const struct watch *watch, const json_t *event)
 {
-    const struct watch *watch = context;
     const char *name = string_of(event, "event"), *group = string_of(event, "group");
     if (watch->args->is_json) {
         print_json(event);
@@ -357,6 +357,39 @@ static void on_event(void *context, const json_t *event)
     } else if (watch->roles == NULL || !is_routine(watch->roles, event, name)) {
         print_line(event);
     }
+}
+
+// Prints the event `lost` for each group of the event `state` that ends a gap.
+static void report_gap(const struct watch *watch, const json_t *state)
+{
+    size_t i;
+    const json_t *group;
+    fail(STATUS_NO_AGENT,
+         "events are missing, because this output was read too slowly or the agent has "
+         "restarted; `actorctl members --all` and `actorctl stations` show the current state");
+    json_array_foreach(json_object_get(state, "groups"), i, group)
+    {
+        json_t *lost = json_pack(
+            "{s:s, s:O?, s:O?, s:O?, s:O?}", "event", "lost", "group",
+            json_object_get(group, "group"), "node", json_object_get(state, "node"), "time",
+            json_object_get(state, "time"), "mono", json_object_get(state, "mono"));
+        print_event(watch, lost);
+        json_decref(lost);
+    }
+}
+
+static void on_event(void *context, const json_t *event)
+{
+    struct watch *watch = context;
+    const char *name = string_of(event, "event");
+    // The agent sends `state` again only if it cannot resume the stream where that has ended.
+    if (name != NULL && strcmp(name, "state") == 0) {
+        if (watch->has_begun) {
+            report_gap(watch, event);
+        }
+        watch->has_begun = true;
+    }
+    print_event(watch, event);
 }
 
 int cmd_watch(const struct agent *agent, const struct args *args)
