@@ -37,6 +37,7 @@ struct flush_mark flush_mark(const struct register_entry *entry)
         row->traits & TRAIT_TOPIC,
         row->is_actord,
         row->is_silent,
+        row->retry_s,
     };
     uint64_t digest = 0;
     for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {

@@ -65,7 +65,7 @@ struct absence {
     bool is_open;        // the absence has not ended
     bool follows_report; // no report can have been missed between `seen_ms` and the beginning
 };
-enum { ROW_ABSENCES = 2 };
+enum { ROW_ABSENCES = 2, ROW_RETRY_MAX_S = 3600 };
 
 // The seconds since a station's boot, and since the start of its program. 0: not reported.
 struct station_ages {
@@ -124,6 +124,7 @@ struct register_row {
     enum absence_cause cause; // the `cause` of that join
     struct topic_end topic;   // only a member's row uses this
     uint16_t traits;          // an agent's bits of enum agent_trait
+    uint16_t retry_s;         // a member's longest delay between connection attempts; 0: short
     bool is_doubted;          // a station's row is in doubt: the event topic may contradict it
     bool is_event_pending;    // the broker has yet to acknowledge a station's join or leave
     bool is_actord; // the member announces itself as an agent, whether or not it publishes

@@ -388,6 +388,7 @@ static void reset_host(int index, bool has_rows)
                                                 .self = world_name(trial.world, index),
                                                 .tell_max = trial.seed % 2 == 0 ? 80 : 3900,
                                                 .is_ordered = !is_lossy(),
+                                                .has_only_broker = !is_lossy(),
                                                 .is_stored = trial.kind >= RESTARTS,
                                                 .has_topic = is_publisher(index),
                                                 .timeout_ns = TIMEOUT_NS,

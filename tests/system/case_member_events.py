@@ -131,7 +131,8 @@ def minimal_profile(world: World) -> None:
     nodes[0].kill()
     world.await_event("leave", 3, begin, node=newcomer)
     await_change(world, tap, "leave", "a")
-    world.wait("a new list", 5, lambda: tap.on("actor/g/members", begin))
+    world.wait("a new list", 5, lambda: any(
+        "a" not in json.loads(heard.payload)["members"] for heard in tap.on("actor/g/members", begin)))
     check(listed(world) == list("bcdef"), "the list is outdated")
 
 

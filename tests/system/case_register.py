@@ -56,6 +56,26 @@ def register_outlasts_the_broker(world: World) -> None:
     read_state(world, "x", "online")
 
 
+@case(seconds=130, timing=TOLERANT, long_lease=True)
+def register_waits_for_a_member_that_saves_traffic(world: World) -> None:
+    """A member's announced delay between attempts lengthens only its own wait, also after the agent's restart."""
+    world.start_broker()
+    topic, agent = Subscriber(world), stored_agent(world, "a")
+    members = [program(world, "x"), program(world, "y", "--profile", "minimal")]
+    topic.expect("join", "axy")
+    agent.terminate()
+    topic.expect("leave", "a")
+    agent.wait(5)
+    for member in members:
+        member.kill()
+    restarted = now()
+    stored_agent(world, "a")
+    topic.expect("join", "a")
+    topic.expect("leave", "x", 30)
+    (leave,) = topic.expect("leave", "y", 120)
+    check(leave["mono"] - restarted > 120, f"the agent has waited for only {leave['mono'] - restarted:.0f} s")
+
+
 @case(seconds=40, timing=TOLERANT, long_lease=True)
 def register_outlasts_the_agent(world: World) -> None:
     """A restarted agent publishes what has changed and nothing else, and then leaves its disk alone."""

@@ -152,14 +152,16 @@ TEST(events_are_prompt_by_default)
     EXPECT("leave b lost;");
 }
 
-TEST(crash_waits_only_for_the_brokers_answer, .loops = 2)
+TEST(crash_waits_for_a_third_of_the_gap_and_the_brokers_answer, .loops = 2)
 {
     frees_at_leave = _i == 1;
     start_beside_b();
     report("b", NULL);
     EXPECT("");
     ck_assert_uint_eq(actor_members(actor, NULL, NULL), 1);
-    pass_ms(30);
+    pass_ms(490);
+    EXPECT("");
+    pass_ms(40);
     EXPECT("leave b lost;");
 }
 
@@ -238,6 +240,19 @@ TEST(late_left_is_reported_once_and_is_no_leave, .loops = 2)
     EXPECT("late b;");
 }
 
+TEST(goodbye_after_a_failure_is_lost_and_no_late_left, .loops = 2)
+{
+    start_beside_process_7();
+    if (_i == 1) {
+        report("b", NULL);
+    }
+    hear((struct message){
+        .type = MESSAGE_VERS, .nonce = 7, .unready = true, .left = true, .failed = true});
+    bid_farewell(7);
+    pass_ms(1000);
+    EXPECT("leave b lost;");
+}
+
 TEST(restart_of_the_broker_is_no_event)
 {
     start_beside_b();
@@ -262,6 +277,22 @@ TEST(death_during_an_outage_is_one_leave)
     report("b", RECORD);
     ck_assert_ptr_nonnull(strstr(seen, "join b"));
     seen[0] = '\0';
+}
+
+TEST(member_that_saves_traffic_gets_its_time_to_reconnect, .loops = 2)
+{
+    static const char record[] = "{\"groups\":[\"default\"],\"retry\":120}";
+    start_beside_b();
+    if (_i == 1) {
+        report("b", NULL);
+    }
+    report("b", record);
+    seen[0] = '\0';
+    restart_broker();
+    pass_ms(121000);
+    EXPECT("");
+    pass_ms(30000);
+    EXPECT("leave b expired;");
 }
 
 static void hear_heartbeat_of_b(int64_t seq)

@@ -365,6 +365,37 @@ TEST(lasting_presence_record_keeps_only_a_name_that_has_never_joined, .loops = 2
     ck_assert_str_eq(seen.emitted.text, "-x:expired ");
 }
 
+TEST(only_the_member_that_retries_slowly_gets_a_longer_grace_period)
+{
+    enum { RETRY_S = 50, DISCOVERY = 4 * GAP };
+    facts->discovery_ns = DISCOVERY * NS_PER_MS;
+    see("y", NAME_NEW);
+    settle();
+    member_register_set_retry(&agent, entry_of("x"), RETRY_S);
+    see("x", NAME_EXPIRED);
+    see("y", NAME_EXPIRED);
+    reconnect_after(GAP);
+    ck_assert_int_eq(wait_for(&seen.emitted.count), TIMEOUT);
+    ck_assert_int_eq(wait_for(&seen.emitted.count), RETRY_S * MS_PER_S + DISCOVERY / 2 - TIMEOUT);
+    ck_assert_str_eq(seen.emitted.text, "-y:expired -x:expired ");
+}
+
+TEST(retry_of_an_unmet_member_comes_from_a_stored_or_received_row, .loops = 2)
+{
+    enum { RETRY_S = 50 };
+    struct wire_row wire = published("x", NAME_NEW);
+    wire.row.retry_s = RETRY_S;
+    if (_i == 0) {
+        restore(wire);
+    }
+    see("m", NAME_NEW);
+    if (_i == 1) {
+        receive_row(wire);
+    }
+    ck_assert_int_ge(wait_for(&seen.emitted.count), RETRY_S * MS_PER_S);
+    ck_assert_str_eq(seen.emitted.text, "-x:expired ");
+}
+
 CASE("R2: acknowledgement");
 
 static const struct {
@@ -374,6 +405,8 @@ static const struct {
 } returns[] = {
     {NAME_LEFT, 0, 0, "-x:left +x:returned "},
     {NAME_LOST, 0, 0, "-x:lost +x:returned "},
+    {NAME_LOST, 100, 99, ""},
+    {NAME_LOST, 100, 100, "-x:lost +x:returned "},
     {NAME_EXPIRED, 0, GAP, ""},
     {NAME_LEFT, LEAVE_AFTER, LEAVE_AFTER - 1, ""},
     {NAME_LOST, LEAVE_AFTER, LEAVE_AFTER - 1, ""},
@@ -383,6 +416,7 @@ static const struct {
 
 TEST(return_confirms_a_will_that_is_due_but_no_silence, .loops = ROWS(returns))
 {
+    facts->has_only_broker = true;
     facts->leave_after_ns = returns[_i].leave_after * NS_PER_MS;
     settle();
     world.holds_acks = true;
@@ -393,6 +427,38 @@ TEST(return_confirms_a_will_that_is_due_but_no_silence, .loops = ROWS(returns))
     run(2 * LEAVE_AFTER);
     ck_assert_str_eq(seen.emitted.text, returns[_i].events);
     ck_assert_str_eq(seen.published.text, returns[_i].events);
+}
+
+static const struct {
+    bool has_only_broker;
+    enum name_reason reason;
+    int gap, leave_after, delay;
+} leave_delays[] = {
+    {true, NAME_LOST, 900, 0, 300},   {true, NAME_LOST, 6000, 0, 1000},
+    {true, NAME_LOST, 900, 100, 300}, {true, NAME_LOST, 900, 400, 400},
+    {true, NAME_EXPIRED, 900, 0, 0},  {false, NAME_LOST, 900, 0, 0},
+};
+
+TEST(will_on_the_only_broker_waits_a_third_of_the_gap, .loops = ROWS(leave_delays))
+{
+    facts->has_only_broker = leave_delays[_i].has_only_broker;
+    facts->gap_ns = leave_delays[_i].gap * NS_PER_MS;
+    facts->leave_after_ns = leave_delays[_i].leave_after * NS_PER_MS;
+    settle();
+    see("x", leave_delays[_i].reason);
+    ck_assert_int_eq(wait_for(&seen.emitted.count), leave_delays[_i].delay);
+}
+
+TEST(broker_that_answers_after_its_wills_causes_no_leave)
+{
+    facts->has_only_broker = true;
+    settle();
+    see("x", NAME_LOST);
+    run(100);
+    reconnect_after(GAP);
+    see("x", NAME_RETURNED);
+    run(3 * TIMEOUT);
+    ck_assert_str_eq(seen.emitted.text, "");
 }
 
 // --- R6 to R18: the rows of one agent ------------------------------------------------------------

@@ -64,6 +64,7 @@ static const struct rewriting rows[] = {
     {"['p',1,'online','new',2,604801,4,5,6,0,{}]", ""},
     {"['p',1,'online','new',2,3,-1,5,6,0,{}]", ""},
     {"['p',1,'online','new',2,3,4,5,253402300800000,0,{}]", ""},
+    {"['p',1,'online','new',2,3,4,5,6,0,{},{'retry':120}]\n", NULL},
 };
 
 TEST(row_is_passed_on_with_its_valid_facts, .loops = COUNT(rows))

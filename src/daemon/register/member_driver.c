@@ -100,18 +100,9 @@ static void step(struct group_register *self, struct member_input input)
 }
 
 // Only a broker sends wills, and only the group's single transport can take all members with it.
-static int64_t acked_request_ns(const struct actor_link *link, int64_t now_ns)
+static bool has_only_broker(const struct actor_link *link)
 {
-    bool needs_proof =
-        events_link_brokers(link).exists && actor_link_transports(link, NULL, NULL) == 1;
-    return needs_proof ? actor_link_proven(link) : now_ns;
-}
-
-static int64_t timeout_ns(const struct agent_group *group, uint32_t members)
-{
-    int64_t retry_ns = actor_link_retry_max(group->agent->link);
-    int64_t discovery_ns = actor_discovery_time(group->actor, members);
-    return member_register_timeout_ns(retry_ns, discovery_ns);
+    return events_link_brokers(link).exists && actor_link_transports(link, NULL, NULL) == 1;
 }
 
 // Returns what the broker has done wrong with the published batch, or NULL.
@@ -183,8 +174,11 @@ static void update_facts(struct group_register *self)
     facts->is_connected = brokers.is_up;
     facts->is_acked = acked_ns == 0 || acked_ns >= self->published_ns;
     update_outcome(self);
-    facts->acked_request_ns = acked_request_ns(link, facts->now.ns);
-    facts->timeout_ns = timeout_ns(group, self->members.names.counts[NAME_ONLINE]);
+    facts->has_only_broker = has_only_broker(link);
+    facts->acked_request_ns = facts->has_only_broker ? actor_link_proven(link) : facts->now.ns;
+    facts->discovery_ns =
+        actor_discovery_time(group->actor, self->members.names.counts[NAME_ONLINE]);
+    facts->timeout_ns = member_register_timeout_ns(actor_link_retry_max(link), facts->discovery_ns);
     facts->leave_after_ns = MAX(group->settings->leave_after_ns, 0);
     facts->forget_ns = group->agent->settings->forget_ns;
     if (has_returned || brokers.outages != self->outages) {
@@ -250,6 +244,8 @@ static void describe(struct group_register *self, const char *name)
     }
     member_register_set_actord(&self->members, entry,
                                json_is_true(json_object_get(about, "agent")));
+    member_register_set_retry(&self->members, entry,
+                              json_integer_value(json_object_get(about, "retry")));
     json_decref(details);
     json_decref(about);
 }

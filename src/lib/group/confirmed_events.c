@@ -56,7 +56,7 @@ static void drop(void *context, struct register_entry *entry)
 
 // Only a broker sends wills, and only the failure of the group's single transport can make all
 // members leave at once.
-static bool needs_proof(const struct actor_link *link)
+static bool has_only_broker(const struct actor_link *link)
 {
     if (link->bond != NULL || link->ops->publish == NULL) {
         return false;
@@ -80,9 +80,10 @@ static void update_facts(struct confirmed_events *self)
     if (!link_is_open(link)) {
         facts->is_linked = false;
     }
-    facts->acked_request_ns = needs_proof(link) ? link->acked_ns : now.ns;
-    facts->timeout_ns =
-        member_register_timeout_ns(retry_ns, engine_discovery_ns(actor->engine, self->joined + 1));
+    facts->has_only_broker = has_only_broker(link);
+    facts->acked_request_ns = facts->has_only_broker ? link->acked_ns : now.ns;
+    facts->discovery_ns = engine_discovery_ns(actor->engine, self->joined + 1);
+    facts->timeout_ns = member_register_timeout_ns(retry_ns, facts->discovery_ns);
 }
 
 static void step(struct confirmed_events *self, struct member_input input)
@@ -100,6 +101,17 @@ static bool is_station(const struct actor_link *link, const char *name)
 }
 
 // --- Inputs --------------------------------------------------------------------------------------
+
+void confirmed_events_peer_changed(struct confirmed_events *self, const char *name)
+{
+    struct register_entry *entry = register_find(&self->members.names, name);
+    json_t *about = entry != NULL ? peers_get_metadata(&self->actor->link->peers, name) : NULL;
+    if (about != NULL) {
+        member_register_set_retry(&self->members, entry,
+                                  json_integer_value(json_object_get(about, "retry")));
+    }
+    json_decref(about);
+}
 
 void confirmed_events_take(struct confirmed_events *self, const struct event *event)
 {
@@ -124,6 +136,9 @@ void confirmed_events_take(struct confirmed_events *self, const struct event *ev
     step(self, (struct member_input){.type = is_join ? MEMBER_INPUT_JOIN : MEMBER_INPUT_LEAVE,
                                      .name = name,
                                      .reason = (enum name_reason)reason});
+    if (is_join) {
+        confirmed_events_peer_changed(self, name);
+    }
     if (members->has_overflowed && ratelimit_allow(&self->overflow_log, members->facts.now.ns)) {
         link_log(actor->link, ACTOR_LOG_WARNING,
                  "%s: the group has over %d members, so %s gets no join or leave; use stations",

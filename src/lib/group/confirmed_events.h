@@ -14,6 +14,9 @@ void confirmed_events_free(struct confirmed_events *self);
 // Takes the engine's EVENT_JOIN or EVENT_LEAVE. May deliver events to the application.
 void confirmed_events_take(struct confirmed_events *self, const struct event *event);
 
+// Call this when a node's announcement has changed.
+void confirmed_events_peer_changed(struct confirmed_events *self, const char *name);
+
 // Call this when the link goes up or down, before the engine learns of that.
 void confirmed_events_link_changed(struct confirmed_events *self, bool is_up);
 

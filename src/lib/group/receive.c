@@ -360,6 +360,9 @@ void receive_peer_change(struct link_group *handle, const char *node)
 {
     const struct actor *actor = actor_of(handle);
     struct actor_link *link = actor->link;
+    if (actor->confirmed != NULL) {
+        confirmed_events_peer_changed(actor->confirmed, node);
+    }
     bool was_busy = link_begin_callback(link);
     peer_events_on_change(&actor->peer_events, &actor->listener, &link->peers, node);
     link_end_callback(link, was_busy);

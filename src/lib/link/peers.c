@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Stores the metadata of other nodes, and derives presence notifications for the groups.
 #include "peers.h"
+#include "asyncactor/client.h"
 #include "core/base/message.h"
 #include "core/lease/silence_times.h"
 
@@ -77,17 +78,30 @@ static json_t *own_keepalive(const struct actor_link_config *config)
     return json_integer((config->keepalive_ns + NS_PER_S - 1) / NS_PER_S);
 }
 
+// Returns the longest delay between attempts to reach the broker, in seconds, or NULL unless this
+// node saves traffic. The others wait that long for it after an outage (rule R1).
+static json_t *own_retry(const struct actor_link_config *config)
+{
+    int64_t retry_ns = 0, refused_ns = 0;
+    bool saves_traffic = config->is_metered || config->is_minimal;
+    if (!saves_traffic || !link_config_kind(config).has_broker) {
+        return NULL;
+    }
+    actor_link_config_retry_delays(config, false, &retry_ns, &refused_ns);
+    return json_integer((retry_ns + NS_PER_S - 1) / NS_PER_S);
+}
+
 // The most important fields come first in the JSON, because a transport may omit the last ones.
 int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups, json_t *leases)
 {
     char ip[INET6_ADDRSTRLEN];
     const char *uuid = peers->config->uuid[0] != '\0' ? peers->config->uuid : NULL;
-    json_t *about =
-        json_pack("{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o*, s:o, s:o, s:s}", "incarnation",
-                  (json_int_t)incarnation, "groups", groups, "ip", find_local_address(peers, ip),
-                  "uuid", uuid, "agent", peers->config->is_agent ? json_true() : NULL, "keepalive",
-                  own_keepalive(peers->config), "leases", leases, "tags", tags_of(peers->config),
-                  "addresses", local_address_list(), "version", PACKAGE_VERSION);
+    json_t *about = json_pack(
+        "{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o, s:o, s:s}", "incarnation",
+        (json_int_t)incarnation, "groups", groups, "ip", find_local_address(peers, ip), "uuid",
+        uuid, "agent", peers->config->is_agent ? json_true() : NULL, "keepalive",
+        own_keepalive(peers->config), "leases", leases, "retry", own_retry(peers->config), "tags",
+        tags_of(peers->config), "addresses", local_address_list(), "version", PACKAGE_VERSION);
     char *text = about != NULL ? json_dumps(about, JSON_COMPACT) : NULL;
     json_decref(about);
     bool same = text != NULL && peers->announced != NULL && strcmp(text, peers->announced) == 0;
@@ -346,7 +360,7 @@ static bool is_confirmed(const struct peers *peers, const json_t *old, const jso
 // Whether the metadata has changed, apart from the incarnation and the groups.
 static bool differs(const json_t *known, const json_t *new)
 {
-    static const char *const keys[] = {"ip", "uuid", "tags", "addresses"};
+    static const char *const keys[] = {"ip", "uuid", "tags", "addresses", "retry"};
     json_t *old = about_of(known);
     bool differs = old == NULL;
     for (size_t i = 0; i < sizeof keys / sizeof *keys && !differs; i++) {

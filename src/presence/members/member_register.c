@@ -19,6 +19,24 @@ static bool is_reported(enum name_reason reason)
     return reason == NAME_LEFT || reason == NAME_LOST;
 }
 
+// Returns how long after the engine's leave the register's leave is due.
+static int64_t leave_delay_ns(const struct member_facts *facts, enum name_reason reason)
+{
+    if (reason != NAME_LOST || !facts->has_only_broker) {
+        return facts->leave_after_ns;
+    }
+    // Rule R2: some brokers still acknowledge requests for a moment after the wills of their stop.
+    const int64_t will_delay_ns = MIN(facts->gap_ns / 3, NS_PER_S);
+    return MAX(facts->leave_after_ns, will_delay_ns);
+}
+
+// Returns the time within which this member, if it is alive, reconnects and is heard (rule R1).
+static int64_t timeout_of(const struct member_register *m, const struct register_entry *entry)
+{
+    const int64_t retry_ns = entry->row.retry_s * NS_PER_S;
+    return MAX(m->facts.timeout_ns, member_register_timeout_ns(retry_ns, m->facts.discovery_ns));
+}
+
 // --- Changes -------------------------------------------------------------------------------------
 
 static void submit(struct member_register *m, struct register_entry *entry)
@@ -61,13 +79,21 @@ static void decide_leave(struct member_register *m, struct register_entry *entry
     submit(m, entry);
 }
 
+// Whether a member whose leave is pending has been gone for `leave-after`.
+static bool has_outlasted_leave_after(const struct member_register *m,
+                                      const struct observation *observed)
+{
+    const int64_t left_ns = observed->deadline_ns - leave_delay_ns(&m->facts, observed->reason);
+    return m->facts.now.ns - left_ns >= m->facts.leave_after_ns;
+}
+
 static void on_join(struct member_register *m, const struct member_input *in)
 {
     struct register_entry *entry = register_find(&m->names, in->name);
     // A return shows that the broker has outlived the will, just as an acknowledgement would (rule
     // R2).
     if (entry != NULL && is_leave_pending(entry) && is_reported(entry->observed.reason)) {
-        if (m->is_hearing && entry->observed.deadline_ns <= m->facts.now.ns) {
+        if (m->is_hearing && has_outlasted_leave_after(m, &entry->observed)) {
             decide_leave(m, entry);
         }
     }
@@ -135,7 +161,7 @@ static void on_leave(struct member_register *m, struct register_entry *entry,
             end_confirmation(m);
         }
     }
-    observed->deadline_ns = m->facts.now.ns + m->facts.leave_after_ns;
+    observed->deadline_ns = m->facts.now.ns + leave_delay_ns(&m->facts, reason);
     if (reason == NAME_EXPIRED) {
         // Silence proves nothing while the member may still be waiting to reconnect.
         if (entry->member.is_unheard) {
@@ -201,7 +227,7 @@ static void grant_grace(const struct member_register *m, struct register_entry *
                         int64_t outage_ns)
 {
     struct observation *observed = &entry->observed;
-    int64_t full_ns = m->facts.now.ns + m->facts.timeout_ns + m->facts.leave_after_ns;
+    int64_t full_ns = m->facts.now.ns + timeout_of(m, entry) + m->facts.leave_after_ns;
     entry->member.grace_ns = full_ns;
     entry->member.heard_ns = m->facts.now.ns;
     entry->member.differs_ns = 0;
@@ -393,7 +419,7 @@ static void review_difference(struct member_register *m, struct register_entry *
         presume_row(m, entry);
     } else if (!is_joined) {
         // A join is contradicted only once the member has had a timeout in which to be heard.
-        if (age_ns >= m->facts.timeout_ns + entry->row.for_s * NS_PER_S) {
+        if (age_ns >= timeout_of(m, entry) + entry->row.for_s * NS_PER_S) {
             rows_submit(m, entry, correction_reason(entry));
         }
     } else if (is_self(m, entry) || entry->member.heard_ns > entry->member.differs_ns + gap_ns) {

@@ -34,6 +34,8 @@ struct member_facts {
     // The group's transport is the broker of the event topic. It keeps each agent's `tell`s, events
     // and `left` in order, and loses none unnoticed.
     bool is_ordered;
+    // The group's only transport is a broker, whose stop may send the wills of living members.
+    bool has_only_broker;
     bool is_observer;  // this agent only listens; a message would make it a member
     bool is_stored;    // the rows outlast a restart
     bool has_topic;    // this agent publishes on an event topic, besides emitting local events
@@ -43,7 +45,8 @@ struct member_facts {
     // Rule R2: when the last packet was sent that the broker has acknowledged, which shows that the
     // broker still ran after that time; now, if no acknowledgement is needed.
     int64_t acked_request_ns;
-    int64_t timeout_ns; // a living member reconnects and is heard within this time
+    int64_t timeout_ns;   // a living member reconnects and is heard within this time
+    int64_t discovery_ns; // see member_register_timeout_ns()
     int64_t leave_after_ns, forget_ns;
 };
 
@@ -170,6 +173,10 @@ int64_t member_register_step(struct member_register *m, const struct member_inpu
 // Notes whether the member's announcement says that it is an agent.
 void member_register_set_actord(struct member_register *m, struct register_entry *entry,
                                 bool is_actord);
+
+// Notes the longest delay between connection attempts that the member has announced; 0: none.
+void member_register_set_retry(struct member_register *m, struct register_entry *entry,
+                               int64_t retry_s);
 
 // Holds back the state topics that may be outdated (rule R6). Call it before writing any.
 void member_register_hold_states(struct member_register *m);

@@ -30,7 +30,8 @@ enum {
     CLAIM_SENT_MS,
     CLAIM_ID,
     ABSENCES, // the newest first
-    NUMBERS = ABSENCES + ROW_ABSENCES * ABSENCE_NUMBERS
+    RETRY_S = ABSENCES + ROW_ABSENCES * ABSENCE_NUMBERS,
+    NUMBERS
 };
 
 enum {
@@ -42,6 +43,7 @@ enum {
     CLAIMS_JOIN = 32,
     IS_CLAIM_FRESH = 64,
     HAS_ABSENCE = 128, // the row has its last absence; the next bit stands for the one before
+    HAS_RETRY = HAS_ABSENCE << ROW_ABSENCES,
 };
 
 // The limit leaves room for the later times of the rows that will replace this one.
@@ -53,6 +55,9 @@ _Static_assert(REGISTER_NAME_BYTES + 5 * SERIAL + 8 * (NUMBERS - SERIAL) + 2 <= 
 
 static bool is_sent(const uint64_t numbers[NUMBERS], int index)
 {
+    if (index == RETRY_S) {
+        return (numbers[FLAGS] & HAS_RETRY) != 0;
+    }
     if (index >= ABSENCES) {
         return (numbers[FLAGS] & (uint64_t)HAS_ABSENCE << (index - ABSENCES) / ABSENCE_NUMBERS) !=
                0;
@@ -65,7 +70,7 @@ static uint64_t mask_of(const uint64_t numbers[NUMBERS], int index)
     if (index == ENDS_MS && name_is_joined((enum name_state)numbers[STATE])) {
         return 0; // a joined row has 0 here, which is short without a mask
     }
-    if (index < ABSENCES) {
+    if (index < ABSENCES || index == RETRY_S) {
         return index > SERIAL && index < CLAIM_ID ? numbers[SERIAL] : 0;
     }
     const int part = (index - ABSENCES) % ABSENCE_NUMBERS;
@@ -116,7 +121,7 @@ size_t member_row_encode(const struct wire_row *wire, uint8_t bytes[WIRE_ROW_MAX
     const int flags = row->is_actord * IS_ACTORD + wire->is_confirmed * IS_CONFIRMED +
                       topic->is_join * IS_JOIN + topic->is_doubted * IS_DOUBTED +
                       (topic->claim.id != 0) * HAS_CLAIM + topic->claim.is_join * CLAIMS_JOIN +
-                      wire->is_claim_fresh * IS_CLAIM_FRESH;
+                      wire->is_claim_fresh * IS_CLAIM_FRESH + (row->retry_s != 0) * HAS_RETRY;
     uint64_t numbers[NUMBERS] = {[STATE] = row->state,
                                  [REASON] = row->reason,
                                  [FLAGS] = (uint64_t)flags,
@@ -132,7 +137,8 @@ size_t member_row_encode(const struct wire_row *wire, uint8_t bytes[WIRE_ROW_MAX
                                  [ACKED_MS] = (uint64_t)topic->acked_ms,
                                  [CLAIM_MADE_MS] = (uint64_t)topic->claim.made_ms,
                                  [CLAIM_SENT_MS] = (uint64_t)topic->claim.sent_ms,
-                                 [CLAIM_ID] = topic->claim.id};
+                                 [CLAIM_ID] = topic->claim.id,
+                                 [RETRY_S] = row->retry_s};
     add_absences(row, numbers);
     size_t len = strlen(wire->name);
     bytes[0] = (uint8_t)len;
@@ -209,6 +215,7 @@ bool member_row_decode(const uint8_t *bytes, size_t len, struct wire_row *wire)
                                       .state = (enum name_state)numbers[STATE],
                                       .reason = (enum name_reason)numbers[REASON],
                                       .traits = (uint16_t)numbers[TRAITS],
+                                      .retry_s = (uint16_t)MIN(numbers[RETRY_S], ROW_RETRY_MAX_S),
                                       .is_actord = (flags & IS_ACTORD) != 0};
     wire->row.topic = (struct topic_end){.made_ms = (int64_t)numbers[MADE_MS],
                                          .acked_ms = (int64_t)numbers[ACKED_MS],

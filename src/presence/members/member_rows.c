@@ -145,6 +145,16 @@ void member_register_set_actord(struct member_register *m, struct register_entry
     }
 }
 
+void member_register_set_retry(struct member_register *m, struct register_entry *entry,
+                               int64_t retry_s)
+{
+    struct register_row row = entry->row;
+    row.retry_s = (uint16_t)MIN(MAX(retry_s, 0), ROW_RETRY_MAX_S);
+    if (row.retry_s != entry->row.retry_s) {
+        rows_set(m, entry, row);
+    }
+}
+
 void rows_share(struct member_register *m, const struct register_entry *entry, int64_t wait_ns)
 {
     const int64_t due_ns = m->facts.now.ns + wait_ns;
@@ -334,6 +344,10 @@ static struct register_row merged(const struct member_register *m,
     row.is_actord |= own.is_actord && entry->member.has_joined;
     if (other.traits != 0) {
         row.traits = other.traits;
+    }
+    // This agent has not read the announcement of a member that it has not met.
+    if (!entry->member.has_joined && other.retry_s != 0) {
+        row.retry_s = other.retry_s;
     }
     return row;
 }

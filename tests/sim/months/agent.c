@@ -353,6 +353,7 @@ void agent_start(struct agent *agent)
                                                  .members = site.agent_count + 1,
                                                  .tell_max = sizeof agent->queue->notice,
                                                  .is_ordered = true,
+                                                 .has_only_broker = true,
                                                  .is_stored = true,
                                                  .has_topic = true,
                                                  .timeout_ns = 4 * GAP_NS,

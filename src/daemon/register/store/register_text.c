@@ -26,7 +26,7 @@ static bool is_within(json_int_t number, json_int_t max)
 // unknown value, so that later releases can add both.
 struct extras {
     size_t len;
-    char text[704]; // each key follows a comma
+    char text[720]; // each key follows a comma
 };
 
 static void add_number(struct extras *extras, const char *key, int64_t number, int64_t otherwise)
@@ -218,6 +218,7 @@ size_t register_write_row(const struct register_entry *entry, const struct share
     add_number(&extras, "absent", row->absent_s, 0);
     add_word(&extras, "cause", absence_cause_text(row->cause), "");
     add_number(&extras, "traits", row->traits, 0);
+    add_number(&extras, "retry", row->retry_s, 0);
     add_topic(&extras, &row->topic);
     for (int i = 0; i < ROW_ABSENCES; i++) {
         add_absence(&extras, absence_keys[i], &row->absences[i]);
@@ -278,6 +279,7 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
     parsed->row.expired_serial = get_number(extras, "ends", REGISTER_SERIAL_MAX, 0);
     parsed->row.topic = get_topic(extras, parsed->row.event_ms);
     parsed->row.traits = (uint16_t)get_number(extras, "traits", UINT16_MAX, 0);
+    parsed->row.retry_s = (uint16_t)get_number(extras, "retry", ROW_RETRY_MAX_S, 0);
     // The row of a publisher of release 0.7.0 has only this flag, or bit 3 of the traits too.
     if ((flags & ROW_AGENT) != 0) {
         parsed->row.traits |= TRAIT_TOPIC;
