@@ -194,7 +194,7 @@ class group_config
         actor_config_set_witness(get(), url.c_str());
         return *this;
     }
-    // Selects the joins and leaves that no outage has caused; see presence.h.
+    // With false, joins and leaves come at once, even if an outage has caused them; see presence.h.
     group_config &confirmed(bool is_confirmed = true)
     {
         actor_config_set_confirmed(get(), is_confirmed);

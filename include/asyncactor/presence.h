@@ -13,7 +13,7 @@ extern "C" {
 // Gives ACTOR_EVENT_JOIN and ACTOR_EVENT_LEAVE the rules of the agents' event topic: an outage of
 // the broker or of this node causes no leave of a member that is still running. Roles, indexes,
 // actor_members() and all other events stay prompt, so a leave may follow the change of leader that
-// it has caused. Needs no agent. Default: off.
+// it has caused. Needs no agent. With false, these two events are prompt too. Default: true.
 int actor_config_set_confirmed(struct actor_config *config, bool confirmed);
 
 // Delays each leave by 0 to 604800 s; a return within that time is no event. A delay implies

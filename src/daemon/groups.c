@@ -7,7 +7,6 @@
 #include "daemon/agent/maintenance.h"
 #include "daemon/base/log.h"
 #include "daemon/modules/modules.h"
-#include "daemon/register/register_query.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -21,10 +20,6 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
         log_printf(ACTOR_LOG_ERROR, "group %s: cannot encode the event %s: too long", event->group,
                    actor_event_name(event->type));
         return;
-    }
-    if (event->type == ACTOR_EVENT_JOIN && register_is_initial(group, event->member)) {
-        size_t brace = strlen(json) - 1;
-        snprintf(json + brace, sizeof json - brace, ", \"initial\": true}");
     }
     group_state_event(&group->state, event);
     if (event->is_tentative) {
@@ -45,7 +40,7 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
 
 // Dispatches an event that ends this node's leadership. If the agent has disabled the node or
 // handed over only to stop its services before leaving the group, the event's reason is corrected
-// to "stop".
+// to "stop". The agent's outputs have an event of its own for a lost turn.
 static void dispatch_role_end(struct agent_group *group, const struct actor_event *event)
 {
     struct actor_event copy = *event;
@@ -55,6 +50,9 @@ static void dispatch_role_end(struct agent_group *group, const struct actor_even
     if ((group->disable_reasons & DISABLED_BY_DEPARTURE) != 0 &&
         (strcmp(event->reason, "handover") == 0 || strcmp(event->reason, "disabled") == 0)) {
         copy.reason = "stop";
+    }
+    if (strcmp(event->reason, "detag") == 0) {
+        copy.type = ACTOR_EVENT_DETAG;
     }
     dispatch_event(group, &copy);
 }
@@ -129,6 +127,7 @@ static int join_group(struct agent_group *group)
         return ACTOR_ENOMEM;
     }
     actor_config_set_told(config, on_message, group);
+    actor_config_set_confirmed(config, false); // the agent's register confirms them
     actor_config_set_final_leave(config, on_final_leave, group);
     actor_config_set_recorded(config, true);
     actor_config_set_enabled(config,

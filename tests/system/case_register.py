@@ -51,6 +51,8 @@ def register_outlasts_the_broker(world: World) -> None:
     topic.expect("leave", "y", 30)
     await_timeout(world)
     topic.expect_nothing()
+    printed = [(event.node.name, event["member"]) for event in world.events("leave") if event.node in agents]
+    check(sorted(printed) == [("a", "y"), ("b", "y")], f"the agents have printed the leaves {printed}")
     check(hooked.read_text() == "y\n", f"the hook has run for {hooked.read_text()!r}")
     check(read_state(world, "y", "offline")["reason"] == "expired", "the state has another reason")
     read_state(world, "x", "online")

@@ -139,11 +139,10 @@ def stalled_leader_has_no_leave_on_the_topic(world: World) -> None:
     world.await_all_tagged(nodes)
     others = [node for node in nodes if node is not leader]
     frozen = leader.freeze()
-    await_said(world, others, "leave", "expired", leader.name, frozen)
-    successor = world.await_event("steady", 5, after=frozen, but=leader).node
+    successor = world.await_event("steady", 10, after=frozen, but=leader).node
     leader.thaw()
     wait_until(now() + 20)
-    check_said(world, others, leader.name, frozen, "expired", "returned")
+    check_said(world, others, leader.name, frozen)
     check(not changes(frozen), f"the topic has {changes(frozen)}")
     frozen = successor.freeze()
     world.wait("the leave on the topic", 25, lambda: changes(frozen) == [("leave", successor.name)])

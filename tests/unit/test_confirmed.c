@@ -109,7 +109,6 @@ static void set_up(void)
     ck_assert_int_eq(actor_link_new(&node, to), ACTOR_OK);
     actor_link_config_free(to);
     config = actor_config_new();
-    actor_config_set_confirmed(config, true);
 }
 
 static void tear_down(void)
@@ -143,10 +142,9 @@ static void restart_broker(void)
 FIXTURE(.set_up = set_up, .tear_down = tear_down);
 CASE("confirmed");
 
-TEST(events_are_prompt_by_default)
+TEST(events_are_prompt_on_request)
 {
-    actor_config_free(config);
-    config = actor_config_new();
+    actor_config_set_confirmed(config, false);
     start_beside_b();
     report("b", NULL);
     EXPECT("leave b lost;");

@@ -8,7 +8,7 @@
 // and a clock that only the tests advance. The tests play the node b. Two logs collect the results
 // as text: `sent` has a line for each packet, and `events` a line for each event. The group g has
 // two channels, "g" and "g/@"; member lists (`view`) travel on the second.
-#include "asyncactor/actor.h"
+#include "asyncactor/presence.h"
 #include "core/wire/codec.h"
 #include "fake.h"
 #include "harness/test.h"
@@ -208,6 +208,7 @@ static void set_up(void)
     actor_link_config_free(link_config);
     config = actor_config_new();
     ck_assert_int_eq(actor_config_set_group(config, "g"), ACTOR_OK);
+    actor_config_set_confirmed(config, false); // test_confirmed.c has the default
     actor = second = NULL;
     sent[0] = events[0] = '\0';
     on_settling = NULL;

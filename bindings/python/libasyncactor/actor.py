@@ -70,7 +70,7 @@ class Actor:
     name to alive_within: the settings of that connection; see Link.
     value to enabled: the settings of actor_config_set_...() in actor.h. A value of None means "not ready".
     voters, witness: the node names and the broker whose majority the steady leader needs; see voting.h.
-    confirmed: an outage of the broker or of this node causes no LeaveEvent of a running member; see presence.h.
+    confirmed: with False, each LeaveEvent comes at once, even if an outage has caused it; see presence.h.
     leave_after: delays each LeaveEvent, so that a short absence is no event. It implies `confirmed`.
     ask_after: the silence after which a member is asked, and dropped if it does not respond; see presence.h.
 

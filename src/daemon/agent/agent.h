@@ -71,12 +71,11 @@ bool agent_group_must_stop_first(const struct agent_group *group);
 bool agent_group_has_turn(const struct agent_group *group);
 bool agent_group_is_steady(const struct agent_group *group);
 
-// Whether readers of this agent's events get this one from the register instead of the engine.
-static inline bool agent_group_delays(const struct agent_group *group,
-                                      const struct actor_event *event)
+// Whether the event is the engine's prompt join or leave, which an outage may have caused. Readers
+// and hooks get those of the register instead.
+static inline bool event_is_unconfirmed(const struct actor_event *event)
 {
-    bool is_change = event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE;
-    return is_change && group->settings->leave_after_ns > 0;
+    return event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE;
 }
 
 #endif

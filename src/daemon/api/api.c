@@ -580,7 +580,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     metrics_event(&api->metrics[group->number], &group->state, event);
     if (is_renewal) {
         event_stream_publish_transient(api->events, event->group, json);
-    } else if (!agent_group_delays(group, event)) {
+    } else if (!event_is_unconfirmed(event)) {
         if (event->shard != NULL) {
             event_stream_publish_in_burst(api->events, event->group, json);
         } else {
@@ -593,11 +593,10 @@ static void on_register_changed(void *self, struct agent_group *group,
                                 const struct actor_event *event, const char *json, bool is_station)
 {
     struct api *api = self;
+    (void)is_station;
     metrics_change(&api->metrics[group->number], event);
     event_stream_publish(api->confirmed, event->group, json);
-    if (is_station || agent_group_delays(group, event) || !register_has_met(group, event->member)) {
-        event_stream_publish_in_burst(api->events, event->group, json);
-    }
+    event_stream_publish_in_burst(api->events, event->group, json);
 }
 
 static void on_message(void *self, struct agent_group *group, const char *sender,

@@ -123,8 +123,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
         }
     }
     bool must_reassert = role_state_must_reassert(&group_hooks->roles, event);
-    bool is_from_register = event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE;
-    if (role_state_event(&group_hooks->roles, event, json) && !is_from_register) {
+    if (role_state_event(&group_hooks->roles, event, json) && !event_is_unconfirmed(event)) {
         enqueue(group_hooks, event->type, json, false);
     }
     if (must_reassert) {

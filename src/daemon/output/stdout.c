@@ -6,7 +6,6 @@
 #include "base/os/clock.h"
 #include "daemon/base/async_writer.h"
 #include "daemon/base/log.h"
-#include "daemon/register/register_query.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -84,7 +83,7 @@ static void print_stamped(struct printer *printer, struct line_stamp stamp, cons
 static void print(void *self, struct agent_group *group, const struct actor_event *event,
                   const char *json)
 {
-    if (!agent_group_delays(group, event)) {
+    if (!event_is_unconfirmed(event)) {
         print_stamped(self, (struct line_stamp){group->number, event->time_ms, event->mono_ns},
                       json);
     }
@@ -93,10 +92,8 @@ static void print(void *self, struct agent_group *group, const struct actor_even
 static void on_register_changed(void *self, struct agent_group *group,
                                 const struct actor_event *event, const char *json, bool is_station)
 {
-    if (is_station || agent_group_delays(group, event) || !register_has_met(group, event->member)) {
-        print_stamped(self, (struct line_stamp){group->number, event->time_ms, event->mono_ns},
-                      json);
-    }
+    (void)is_station;
+    print_stamped(self, (struct line_stamp){group->number, event->time_ms, event->mono_ns}, json);
 }
 
 static void print_verdict(void *self, struct agent_group *group, const char *json)

@@ -50,7 +50,7 @@ struct group_register {
     uint64_t outages;           // of the brokers, at the last step
     bool is_unsent;             // the link has not taken a change of that batch
     bool is_member;             // this agent has joined, and does not only listen
-    bool is_initial;            // the join that is being handled; see register_is_initial()
+    bool is_initial;            // the join that is being handled shows who was there at the start
     bool is_described;          // its own entry has its last announcement
     int64_t linked_ns;          // when the link first came up; 0: it has not
     uint64_t revision;          // counts what changes a reader's view without changing a row

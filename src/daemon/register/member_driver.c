@@ -250,6 +250,32 @@ static void describe(struct group_register *self, const char *name)
     json_decref(about);
 }
 
+// --- First joins ---------------------------------------------------------------------------------
+
+// Whether the engine of this process has reported a join of the name.
+static bool has_met(const struct group_register *self, const char *name)
+{
+    const struct register_entry *entry = register_find(&self->members.names, name);
+    return entry != NULL && entry->member.has_joined;
+}
+
+// Whether the engine's join of this member, which the register has yet to get, only shows who was
+// there before this agent started.
+static bool is_initial(const struct group_register *self, const char *name)
+{
+    enum { GREETING_GAPS = 2 };
+    if (has_met(self, name)) {
+        return false;
+    }
+    // The stored row or the broker's presence record says whether the member was there.
+    const struct register_entry *entry = register_find(&self->members.names, name);
+    if (entry != NULL && entry->observed.state != NAME_UNKNOWN) {
+        return name_is_joined(entry->observed.state);
+    }
+    const int64_t greeting_ns = GREETING_GAPS * self->group->state.gap_ns;
+    return self->linked_ns == 0 || clock_boottime_ns() - self->linked_ns < greeting_ns;
+}
+
 // --- Stations that are members -------------------------------------------------------------------
 
 static bool reports_as_station(const struct group_register *self, const char *name)
@@ -278,7 +304,7 @@ static void join(struct group_register *self, const char *name, enum name_reason
     if (is_station(self, name)) {
         return;
     }
-    self->is_initial = register_is_initial(self->group, name);
+    self->is_initial = is_initial(self, name);
     step(self, (struct member_input){.type = MEMBER_INPUT_JOIN, .name = name, .reason = reason});
     member_driver_set_silent(self, name, false);
     describe(self, name);
@@ -296,8 +322,7 @@ static void poll_member(void *context, const struct actor_other *other)
 {
     struct group_register *self = context;
     // A name that was a station's when it joined may be a member's by now.
-    if (self->has_stations && !register_has_met(self->group, other->name) &&
-        other->back_by_ns == 0) {
+    if (self->has_stations && !has_met(self, other->name) && other->back_by_ns == 0) {
         join(self, other->name, NAME_RETURNED);
     }
     step(self, (struct member_input){.type = MEMBER_INPUT_STATUS,
@@ -487,32 +512,4 @@ bool member_driver_open(struct group_register *self)
     member_register_resume(&self->members);
     self->members.facts.is_stored = self->member_store.is_intact;
     return has_memory;
-}
-
-// --- First joins ---------------------------------------------------------------------------------
-
-static const struct register_entry *find_member(const struct agent_group *group, const char *name)
-{
-    return group->names != NULL ? register_find(&group->names->members.names, name) : NULL;
-}
-
-bool register_has_met(const struct agent_group *group, const char *member)
-{
-    const struct register_entry *entry = find_member(group, member);
-    return entry != NULL && entry->member.has_joined;
-}
-
-bool register_is_initial(const struct agent_group *group, const char *member)
-{
-    enum { GREETING_GAPS = 2 };
-    const struct register_entry *entry = find_member(group, member);
-    if (group->names == NULL || register_has_met(group, member)) {
-        return false;
-    }
-    // The stored row or the broker's presence record says whether the member was there.
-    if (entry != NULL && entry->observed.state != NAME_UNKNOWN) {
-        return name_is_joined(entry->observed.state);
-    }
-    const int64_t linked_ns = group->names->linked_ns;
-    return linked_ns == 0 || clock_boottime_ns() - linked_ns < GREETING_GAPS * group->state.gap_ns;
 }

@@ -90,14 +90,6 @@ bool register_is_caught_up(const struct agent_group *group);
 // as online. Returns NULL if it has confirmed its members, or while register_doubt() has a reason.
 struct json_t *register_unconfirmed_json(const struct agent_group *group);
 
-// Whether the engine's join of this member, which the register has yet to get, only shows who was
-// there before this agent started.
-bool register_is_initial(const struct agent_group *group, const char *member);
-
-// Whether the engine has had events of its own about the name, unlike for a station or for a
-// member that has died before this agent started.
-bool register_has_met(const struct agent_group *group, const char *member);
-
 // Ends `is_silent` in the row of a member, or of all if that is NULL. They stay missing.
 void register_dismiss(struct agent_group *group, const char *member);
 

@@ -26,6 +26,7 @@ struct actor_config *actor_config_new(void)
     strcpy(config->group, "default");
     config->params = params_default;
     config->enabled = true;
+    config->is_confirmed = true;
     config->value_len = 1; // the default value is 0, which CBOR encodes as one zero byte
     return config;
 }

@@ -315,7 +315,7 @@ static void free_memory(struct actor *actor)
 static bool open_confirmed(struct actor *actor, const struct actor_config *config)
 {
     bool is_wanted = config->is_confirmed || config->leave_after_ns > 0;
-    if (!is_wanted || actor->station != NULL) {
+    if (!is_wanted || actor->listener.on_event == NULL || actor->station != NULL) {
         return true;
     }
     actor->confirmed = confirmed_events_new(actor, config->leave_after_ns);

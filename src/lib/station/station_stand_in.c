@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "station_stand_in.h"
 
+#include "asyncactor/presence.h"
 #include "station_uplink.h"
 #include "transports/plain.h"
 
@@ -117,6 +118,7 @@ static int join_group(struct stand_in *stand_in, actor_event_fn *on_event)
         return ACTOR_ENOMEM;
     }
     actor_config_set_group(config, stand_in->station->group);
+    actor_config_set_confirmed(config, false); // the station gets no joins and leaves
     config->params = *engine_params(stand_in->station->engine);
     int error = actor_new(&stand_in->actor, stand_in->link, config, on_event, stand_in->station);
     actor_config_free(config);
