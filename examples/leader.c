@@ -14,8 +14,6 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
         printf("it is me, for %.1f s\n", (double)(event->until_ns - event->mono_ns) / 1e9);
     } else if (event->type == ACTOR_EVENT_UNTAG) {
         printf("it is not me any longer: %s\n", event->reason);
-    } else if (event->type == ACTOR_EVENT_DETAG) {
-        printf("%s took it from me\n", event->by);
     } else if (event->type == ACTOR_EVENT_PING) {
         printf("it is %s\n", event->leader);
     }

@@ -151,6 +151,7 @@ OPTIONAL = {
     "leave": {"station", "tags", "initial"},
     "steady": {"notice"},
     "renew": {"reason"},
+    "untag": {"by"},
     "verdict": {"mode", "proved"},
 }
 ABSENT_IF_STRICT = {"ends"}
@@ -172,6 +173,7 @@ RULES: tuple[tuple[str, str, Callable[[Fields], object]], ...] = (
     ("tag renew", "until is not after ends", lambda e: e["until"] <= e.get("ends", e["until"])),
     ("renew", "the only reason is until", lambda e: e.get("reason", "until") == "until"),
     ("detag", "by is another node", lambda e: is_other(e, "by")),
+    ("untag", "by comes with the reason detag", lambda e: ("by" in e) == (e["reason"] == "detag")),
     ("ping steady-ping", "leader is another node", lambda e: is_other(e, "leader")),
     ("slot", "leader is null or heads the ring", lambda e: e["leader"] is None or e["leader"] == e["ring"][0]),
     ("slot", "no node is twice on the ring", lambda e: is_set(e["ring"])),

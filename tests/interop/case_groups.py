@@ -4,7 +4,7 @@ import referee
 from cases import case
 from clock import allowed, check, check_unless_stalled, now
 from mixed import MIXED, Mixed, python_ring, ring
-from world import TURN, World
+from world import TURN, Timing, World
 
 BEACONS_A_SLOT = 1 + allowed(0.1)  # of the long run; the more Python nodes and load, the more of them collide
 LONG, SHORT = 100, 25  # cycles
@@ -67,6 +67,20 @@ def one_of_ours(world: World) -> None:
 def one_of_ours_by_value(world: World) -> None:
     """The same with distinct values."""
     take_turns(world, 5, 1, True, SHORT)
+
+
+@case(seconds=40, timing=Timing(5, 0.1))
+def lone_nodes_get_as_many_turns(world: World) -> None:
+    """A C program and a Python node, each alone in its group, get a `tag` and an `untag` in each cycle."""
+    python = Mixed(world, group="theirs").python("py")
+    ours = Mixed(world, broker=False, group="ours").member("c", 5)
+    # The gap is short, because a lone Python node's period is longer than ours by three gaps.
+    span = 6 * world.timing.cycle
+    begin = max(world.await_event("tag", 3 * world.timing.turn_max, node=node).mono for node in (python, ours))
+    world.await_event("tag", span + world.timing.turn_max, after=begin + span, node=python)
+    for kind in ("tag", "untag"):
+        counts = [sum(event.mono < begin + span for event in world.events(kind, begin, node)) for node in (python, ours)]
+        world.check_unless_stalled(min(counts) >= 5 and abs(counts[0] - counts[1]) <= 1, f"{kind}: {counts}", begin)
 
 
 @case(seconds=40, timing=MIXED)

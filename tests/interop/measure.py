@@ -222,7 +222,7 @@ class Group:
     def count_cut(self, after: float, before: float) -> int:
         """Tags that did not last until their own end."""
         ends = self.world.events(("untag", "detag"), after, group=self.name)
-        return sum(end.mono < before and (end.kind == "detag" or end["reason"] == "handover")
+        return sum(end.mono < before and (end.kind == "detag" or end["reason"] in ("handover", "detag"))
                    for end in ends)
 
     def fate(self, since: float) -> Fate:

@@ -159,10 +159,10 @@ def station_yields_its_parameters(world: World) -> None:
     world.start_broker()
     world.overlap_allowed = world.timing.cycle  # I1 needs equal parameters
     station = world.node("s", *STATION, "--params-version", "5")
-    world.await_event("renew", 8 * world.timing.cycle, node=station)
+    world.wait("the station's second turn", 8 * world.timing.cycle, lambda: world.events("tag", node=station)[1:])
     agent = world.node("a", "--cycle", "3")
     world.await_word(station, "has cycle 1.8 s .* but a uses 3 s")
-    world.await_event("renew", 15, node=agent)
+    world.wait("the agent's second turn", 15, lambda: world.events("tag", node=agent)[1:])
     check({event["cycle"] for event in world.events("setup", node=agent)} == {3}, "the agent has adopted a cycle")
     check(world.events("setup", node=station)[-1]["cycle"] == 3, "the station has kept its cycle")
 

@@ -63,6 +63,18 @@ def five_turns_local(world: World) -> None:
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
+@case(seconds=8)
+def lone_agent_has_separate_turns(world: World) -> None:
+    """An agent that also has the next turn reports the end of one and the start of the next."""
+    world.node("a")
+    last = world.await_turns(4)[-1]
+    events = [event for event in world.events(("tag", "renew", "untag")) if event.mono <= last.mono]
+    check([event.kind for event in events] == ["tag", "untag"] * 3 + ["tag"], [event.data for event in events])
+    tags, ends = events[::2], events[1::2]
+    check([end["slot"] for end in ends] == [tag["slot"] for tag in tags[:-1]], "an untag names another slot")
+    world.check_uncut(ends)
+
+
 @case(seconds=67, timing=NAMED, long_lease=True)
 def newcomer(world: World) -> None:
     """A newcomer with the highest value joins a running group: the running slot is not cut."""

@@ -186,7 +186,7 @@ static const struct {
     {ACTOR_EVENT_TAG, HEAD("tag") ", \"value\": [1], \"slot\": 7, \"until\": 13.400000000}"},
     {ACTOR_EVENT_RENEW,
      HEAD("renew") ", \"slot\": 7, \"until\": 13.400000000, \"reason\": \"why\"}"},
-    {ACTOR_EVENT_UNTAG, HEAD("untag") ", \"slot\": 7, \"reason\": \"why\"}"},
+    {ACTOR_EVENT_UNTAG, HEAD("untag") ", \"slot\": 7, \"reason\": \"why\", \"by\": \"b\"}"},
     {ACTOR_EVENT_DETAG, HEAD("detag") ", \"slot\": 7, \"by\": \"b\"}"},
     {ACTOR_EVENT_PING, HEAD("ping") ", \"leader\": \"c\", \"value\": [1]}"},
     {ACTOR_EVENT_SLOT, HEAD("slot") ", \"slot\": 7, \"leader\": \"c\", \"ring\": [\"b\", "

@@ -169,6 +169,9 @@ static void log_event(const struct actor_event *event)
     } else if (event->reason != NULL) {
         append(events, " %s", event->reason);
     }
+    if (event->type == ACTOR_EVENT_UNTAG && event->by != NULL) {
+        append(events, " by %s", event->by);
+    }
     append(events, "\n");
 }
 
@@ -694,6 +697,29 @@ static void join_and_take_the_turn(void)
         run_next_timer();
     }
     ck_assert_int_gt(actor_tagged_until(actor), 0);
+}
+
+TEST(lone_node_gets_untag_and_tag_for_its_next_turn)
+{
+    join_and_take_the_turn();
+    events[0] = '\0';
+    for (int times = 0; times < 1000 && strstr(events, "g slot") == NULL; times++) {
+        run_next_timer();
+    }
+    ck_assert_ptr_nonnull(strstr(events, "g untag end\ng tag\n"));
+    ck_assert_ptr_null(strstr(events, "renew"));
+}
+
+TEST(lost_turn_ends_with_one_untag)
+{
+    struct message beacon = {.type = MESSAGE_PING, .node = name_of("b")};
+    beacon.value = (struct value){(const uint8_t *)"\x05", 1};
+    beacon.history = (struct history){2, {name_of("b"), name_of("c")}};
+    join_and_take_the_turn();
+    events[0] = '\0';
+    receive("g", &beacon);
+    ck_assert_ptr_nonnull(strstr(events, "g untag detag by b\n"));
+    ck_assert_ptr_null(strstr(events, "detag\n"));
 }
 
 TEST(hand_over_ends_the_turn_and_names_the_successor)

@@ -69,7 +69,7 @@ class TagEvent(Event):
 
 @dataclasses.dataclass(frozen=True)
 class RenewEvent(Event):
-    """It is me, without a break."""
+    """The same turn lasts until another time."""
 
     slot: int
     until: float
@@ -86,10 +86,11 @@ class UntagEvent(Event):
 
 
 @dataclasses.dataclass(frozen=True)
-class DetagEvent(Event):
-    """A better node's beacon took it from me."""
+class DetagEvent(UntagEvent):
+    """The UntagEvent of a turn that was lost to the competing beacon of the node `by`."""
 
-    slot: int
+    reason: str = dataclasses.field(default="detag", init=False)
+    term: int = dataclasses.field(default=0, init=False)
     by: str
 
 
@@ -270,9 +271,9 @@ def read(text: str | bytes, skipped: int) -> Event:
     members = json.loads(text)
     word = members.pop("event")
     common = {key: value for key, value in members.items() if key in _common}
-    kind = _kinds.get(word)
+    kind = DetagEvent if (word, members.get("reason")) == ("untag", "detag") else _kinds.get(word)
     if kind is None:
         details = {key: value for key, value in members.items() if key not in _common}
         return OtherEvent(**common, skipped=skipped, event=word, details=details)
-    known = {field.name for field in dataclasses.fields(kind)}
+    known = {field.name for field in dataclasses.fields(kind) if field.init}
     return kind(skipped=skipped, **{key: value for key, value in members.items() if key in known})

@@ -282,6 +282,26 @@ static void emit_event(struct actor *actor, const struct event *event)
     }
 }
 
+// The engine renews the hold of a node that also has the next turn (rule D2). The application does
+// its work once in each turn, so it gets the end of one turn and the start of the next.
+static void emit_engine_event(struct actor *actor, const struct event *event)
+{
+    if (event->type != EVENT_RENEW || event->slot == actor->turn.slot) {
+        emit_event(actor, event);
+        return;
+    }
+
+    // The callback of `untag` may wait for a worker that runs while actor_may_act() is true.
+    atomic_store_explicit(&actor->until_ns[0], 0, memory_order_relaxed);
+    emit_event(actor,
+               &(struct event){.type = EVENT_UNTAG, .slot = actor->turn.slot, .reason = UNTAG_END});
+    driver_publish_roles(actor);
+
+    struct event tag = *event;
+    tag.type = EVENT_TAG;
+    emit_event(actor, &tag);
+}
+
 struct guard_time driver_guard_time(const struct actor *actor)
 {
     const struct params *params = engine_params(actor->engine);
@@ -377,7 +397,7 @@ static void apply_effect(struct actor *actor, const struct effect *effect, int64
         driver_send(actor, &effect->send, now_ns);
         break;
     case EFFECT_EVENT:
-        emit_event(actor, &effect->event);
+        emit_engine_event(actor, &effect->event);
         break;
     case EFFECT_NOTE:
         log_note(actor, effect->noted.note, effect->noted.who);

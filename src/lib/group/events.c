@@ -98,9 +98,8 @@ static enum actor_event_type public_type(enum event_type type)
     case EVENT_RENEW:
         return ACTOR_EVENT_RENEW;
     case EVENT_UNTAG:
-        return ACTOR_EVENT_UNTAG;
     case EVENT_DETAG:
-        return ACTOR_EVENT_DETAG;
+        return ACTOR_EVENT_UNTAG;
     case EVENT_PING:
         return ACTOR_EVENT_PING;
     case EVENT_SLOT:
@@ -178,6 +177,8 @@ void events_emit(const struct event_listener *to, const struct event *from, uint
         event.notice_ns = from->notice_ns;
     } else if (from->type == EVENT_UNTAG || from->type == EVENT_UNSTEADY) {
         event.reason = untag_text(from->reason);
+    } else if (from->type == EVENT_DETAG) {
+        event.reason = "detag";
     } else if (from->type == EVENT_SLOT) {
         event.full = from->full;
         event.members = members;

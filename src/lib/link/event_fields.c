@@ -67,6 +67,7 @@ const struct event_field event_fields[] = {
     {"ends", FIELD_SECONDS, AT(ends_ns), IN(TAG) | IN(RENEW), FIELD_OPTIONAL},
     {"notice", FIELD_DURATION, AT(notice_ns), IN(STEADY), FIELD_OPTIONAL},
     {"reason", FIELD_TEXT, AT(reason), IN(RENEW), FIELD_ALIAS | FIELD_OPTIONAL},
+    {"by", FIELD_TEXT, AT(by), IN(UNTAG), FIELD_ALIAS | FIELD_OPTIONAL},
     {"epoch", FIELD_INT64, AT(epoch), FIELD_ALL_EVENTS, FIELD_OPTIONAL},
     {"term", FIELD_INT64, AT(term), FIELD_ALL_EVENTS, FIELD_OPTIONAL},
     {0},

@@ -331,7 +331,7 @@ def check_restart(world: World, broker: Foreign) -> None:
 def check_lease(world: World) -> None:
     """A turn of six keepalives lasts to its end."""
     long = world.node("long", "--cycle", "12", "--gap", "0.5", "--keepalive", "2", groups=["long"])
-    world.await_event("renew", 15, node=long)
+    world.await_event("untag", 15, node=long)
     ends = [untag["reason"] for untag in world.events("untag", node=long)]
     check("lease" not in ends, "a lease ended though the link is fine")
 

@@ -40,7 +40,7 @@ static void test_throw()
         if (event.type == ACTOR_EVENT_TAG) {
             throw std::runtime_error("from a callback");
         }
-        if (event.type == ACTOR_EVENT_RENEW) {
+        if (event.type == ACTOR_EVENT_UNTAG) {
             link.stop();
         }
     });
