@@ -150,6 +150,7 @@ uint64_t read_epoch(const uint64_t *);
 int actor_event_json(const struct actor_event *, char *, size_t);
 int actor_new(struct actor **, struct actor_link *, struct actor_config *, actor_event_fn *, void *);
 void actor_free(struct actor *);
+void actor_set_failed(struct actor *);
 int actor_hand_over(struct actor *, const char *);
 int actor_hand_over_steady(struct actor *, const char *);
 int actor_retain_lease(struct actor *, bool);

@@ -2,6 +2,7 @@
 """A node's membership in one group."""
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import enum
 import inspect
@@ -9,9 +10,10 @@ import json
 import logging
 import os
 import threading
-from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Coroutine, Iterator, Mapping, Sequence, cast, overload
+from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Coroutine, Iterator, Mapping, Sequence, overload
 
 from ._binding import ffi, lib
+from ._failure import is_failure
 from ._idle_role import IdleRole
 from ._native import Error, FilePath, Handle, Text, check, configure, encode, nanoseconds, text
 from ._waiting import in_thread
@@ -31,13 +33,6 @@ class Role(enum.IntFlag):
     TURN = lib.ACTOR_ROLE_TURN
     STEADY = lib.ACTOR_ROLE_STEADY
     INDEX = lib.ACTOR_ROLE_INDEX
-
-
-class _Default(int):
-    """A default argument that equals an explicit one, but is another object."""
-
-
-_UNNAMED_TURN = cast(Role, _Default(Role.TURN))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -124,7 +119,6 @@ class Actor:
         self._steady_epoch = ffi.new("uint64_t[]", lib.NOTES_MAX)  # see note_epoch_and_keep(); 0 without the role
         self._shard_epochs = self._steady_epoch + 1
         self._strict: Strict | None = None
-        self._has_warned_of_role = False
         self._idle_role = IdleRole(self)
         if self.link._handle:
             self._join()
@@ -183,13 +177,21 @@ class Actor:
     def __enter__(self) -> Actor:
         return self.start()
 
-    def __exit__(self, *_: object) -> None:
+    def _note_end(self, error: BaseException | None) -> None:
+        """Makes the leave `lost` if the program ends with a failure."""
+        if is_failure(error):
+            with contextlib.suppress(Error), self._handle as actor:  # it may be closed, or the parent's
+                lib.actor_set_failed(actor)
+
+    def __exit__(self, _kind: object = None, error: BaseException | None = None, *_: object) -> None:
+        self._note_end(error)
         self.close()
 
     async def __aenter__(self) -> Actor:
         return self.start()
 
-    async def __aexit__(self, *_: object) -> None:
+    async def __aexit__(self, _kind: object = None, error: BaseException | None = None, *_: object) -> None:
+        self._note_end(error)
         await in_thread(self.close)
 
     # --- Events and messages ---
@@ -260,17 +262,15 @@ class Actor:
         except Error:
             return 0
 
-    def may_act(self, roles: Role = _UNNAMED_TURN, seconds: float = 0) -> bool:
+    def may_act(self, roles: Role | None = None, seconds: float = 0) -> bool:
         """Returns whether this node holds the roles for at least that long. Call it before each protected action.
 
         With Role.STEADY it also asks for that role, as leadership() does, so that idle agents give way.
-        Always name the role: the default is Role.TURN, with one warning in the log.
+        Raises TypeError without a role.
         """
-        if roles is _UNNAMED_TURN and not self._has_warned_of_role:
-            self._has_warned_of_role = True
-            self.link._log.warning(
-                "%s: may_act() without a role asks about the turn, which passes from member to member, agents "
-                "included; write may_act(Role.STEADY) for the leader's work, or may_act(Role.TURN)", self.group)
+        if roles is None:
+            raise TypeError("may_act() needs a role: write may_act(Role.STEADY) for the leader's work, or "
+                            "may_act(Role.TURN) for the turn, which passes from member to member")
         self._idle_role.note_use()
         return bool(self._ask_roles(lib.actor_may_act, roles, nanoseconds(seconds)))
 

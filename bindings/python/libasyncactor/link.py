@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Iterator, Mapping, Sequenc
 
 from . import events
 from ._binding import ffi, lib
+from ._failure import uncaught_exception
 from ._idle_role import current_worker
 from ._log_relay import LogRelay
 from ._names import claim_name
@@ -218,13 +219,19 @@ class Link:
         self.start()
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def _note_end(self, error: BaseException | None) -> None:
+        for actor in self._actors:
+            actor._note_end(error)
+
+    def __exit__(self, _kind: object = None, error: BaseException | None = None, *_: object) -> None:
+        self._note_end(error)
         self.close()
 
     async def __aenter__(self) -> Link:
         return self.__enter__()
 
-    async def __aexit__(self, *_: object) -> None:
+    async def __aexit__(self, _kind: object = None, error: BaseException | None = None, *_: object) -> None:
+        self._note_end(error)
         await in_thread(self.close)
 
     def _next_event(self, timeout: float) -> Event | None:
@@ -289,6 +296,7 @@ def _abandon_links() -> None:
 def _close_links() -> None:
     """Ends the links' threads, which must not call into a finalized interpreter."""
     for link in list(_open_links):
+        link._note_end(uncaught_exception())
         link.close()
 
 

@@ -24,7 +24,7 @@ def misuse_raises(world: World) -> None:
     one.expect_error("Actor(Link(URL), user='u')", "TypeError: user is a setting of the shared link")
     one.expect_error("Actor(URL, keys=DIR / 'absent').start()", "Error.*absent")
     one.expect_error("Actor(URL, name='a\\0b')", "ValueError")
-    one.expect("actor.start().close(); actor.may_act()", False)
+    one.expect("actor.start().close(); actor.may_act(Role.TURN)", False)
     for use in ("actor.leader", "next(iter(actor))", "[unused := Actor(URL), unused.close(), unused.link.name]"):
         one.expect_error(use, "closed")
 

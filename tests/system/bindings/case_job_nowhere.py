@@ -45,18 +45,12 @@ def taken_name_leaves_a_shared_link_open(world: World) -> None:
 
 
 @case(seconds=10)
-def may_act_without_a_role_warns_once(world: World) -> None:
-    """The default is still the turn. A named role, also the turn, causes no warning."""
-    one = program(world, "one", """
-        import logging
-        lines, log = [], logging.Logger("roles")
-        log.addFilter(lambda record: lines.append(record.getMessage()))
-        warnings = lambda: sum("Role.STEADY" in line and "Role.TURN" in line for line in lines)
-        actor = Actor(URL, never=True, log=log, **QUICK).start()""")
+def may_act_needs_a_role(world: World) -> None:
+    """A call without a role raises, also while the node holds the turn."""
+    one = program(world, "one", "actor = Actor(URL, never=True, **QUICK).start()")
     one.until("actor.may_act(Role.TURN)")
-    one.expect("warnings()", 0)
-    one.until("actor.may_act()")
-    one.expect("[actor.may_act(seconds=1000), warnings()]", [False, 1])
+    for call in ("actor.may_act()", "actor.may_act(seconds=1)"):
+        one.expect_error(call, "TypeError.*Role.STEADY.*Role.TURN")
 
 
 @case(seconds=60, timing=DEFAULTS)

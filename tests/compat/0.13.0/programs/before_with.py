@@ -20,7 +20,7 @@ async def first_setup(actor: Actor) -> str:
 
 
 actor = node("configured")
-print(actor.may_act(), actor.role == Role.NONE, actor.link.is_up, actor.link.name)
+print(actor.may_act(Role.TURN), actor.role == Role.NONE, actor.link.is_up, actor.link.name)
 print(actor.leader, actor.steady_leader, actor.index, actor.members, actor.params.gap, actor.value)
 actor.value = 7
 actor.disable()
