@@ -165,20 +165,31 @@ static void keep_turns_only_groups_quiet(struct settings *settings)
     }
 }
 
+// The system's file is closed to other users, whose agents still start if they name a transport.
+static bool uses_default_file(struct raw_values *raw_values)
+{
+    if (raw_values->command != NULL || access(SETTINGS_FILE, F_OK) != 0) {
+        return false;
+    }
+    if (access(SETTINGS_FILE, R_OK) != 0 && raw_values_text(raw_values, "transport") != NULL) {
+        diagnostics_add(&raw_values->warnings, SETTINGS_FILE,
+                        "this user cannot read it -> the file is ignored (-c names another one)");
+        return false;
+    }
+    return true;
+}
+
 // Returns the last file named on the command line, else the default file if that exists, else NULL.
 // A job does not use the default file, which has the ports, hooks and name of the system's agent.
-static const char *find_file(const struct raw_values *raw_values)
+static const char *find_file(struct raw_values *raw_values)
 {
     const char *path = NULL;
-    if (raw_values->command == NULL && access(SETTINGS_FILE, F_OK) == 0) {
-        path = SETTINGS_FILE;
-    }
     for (int i = 0; i < raw_values->count; i++) {
         if (strcmp(raw_values->all[i].setting->name, "config") == 0) {
             path = raw_values->all[i].text;
         }
     }
-    return path;
+    return path == NULL && uses_default_file(raw_values) ? SETTINGS_FILE : path;
 }
 
 // Uses the password, certificate and key files that systemd provides (LoadCredential=) as defaults

@@ -4,6 +4,7 @@
   tutorial  builds the Debian package, and types doc/failover/tutorial.md and the broker's recipe
   operating upgrades a running voting pair of the last release as NEWS says, and types doc/failover/operating.md
   upgrade   upgrades a `minimal` group, a pair, two lines and a fleet of the last release, and watches the alerts
+  restarts  upgrades a sound and two refused agents of the last release, and stops the line and an agent
   package   upgrades the units of the last release, types a key rotation, and tests the units and scripts
   services  runs a `service` section with nginx through faults, upgrades and reboots
   database  runs PostgreSQL on a Filesystem resource through a hand-over, reloads, an upgrade and a reboot
@@ -46,6 +47,7 @@ import members
 import operating
 import readme
 import notification
+import restarts
 import services
 import static_agent
 import tutorial
@@ -480,6 +482,7 @@ PARTS = {
     "tutorial": tutorial.STEPS,
     "operating": operating.STEPS,
     "upgrade": upgrading.STEPS,
+    "restarts": restarts.STEPS,
     "package": PACKAGE_STEPS,
     "services": services.STEPS,
     "database": database.STEPS,
@@ -497,7 +500,7 @@ PARTS = {
 def prepare(keep: pathlib.Path, part: str, directory: pathlib.Path) -> tuple[pathlib.Path, dict[str, pathlib.Path]]:
     """Fills the guests' /shared, and returns their system and the packages."""
     (directory / "shared").mkdir()
-    if part in ("package", "operating", "upgrade"):
+    if part in ("package", "operating", "upgrade", "restarts"):
         packages = {image.PREVIOUS: image.released_package(keep, image.PREVIOUS), "new": image.current_package(keep)}
         system = image.guest_system(keep, packages["new"])
     elif part in ("services", "tutorial", "line", "members"):

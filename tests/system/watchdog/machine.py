@@ -68,7 +68,8 @@ FILES = {
     "etc/group": "root:x:0:\nactord:x:990:\n",
     "etc/os-release": "ID=test\n",
     "etc/machine-id": "",
-    "postinst": (ROOT / "debian/actord.postinst").read_text(),
+    # The guest has neither bash nor setpriv.
+    "postinst": (ROOT / "debian/actord.postinst").read_text().replace('check_like "$pid"', "actord --check"),
 }
 
 
