@@ -20,10 +20,7 @@ char *hosts_block_update(const struct directory *directory, const char *group)
     size_t len;
     FILE *out = entries != NULL ? open_memstream(&text, &len) : NULL;
     if (out != NULL) {
-        fprintf(out, BEGIN "%s\n%s" END "%s\n%s\n", group, entries, group, directory->self.name);
-        for (size_t i = 0; i < directory->count; i++) {
-            fprintf(out, "%s\n", directory->nodes[i]->name);
-        }
+        fprintf(out, BEGIN "%s\n%s" END "%s\n", group, entries, group);
     }
     free(entries);
     return render_finish(out, &text);
@@ -50,26 +47,24 @@ static const char *find_line(const char *text, const char *line)
     return *text != '\0' ? text : NULL;
 }
 
-// Returns the host name if the line has the form "IP NAME" that actord writes, and otherwise NULL.
-static const char *entry_name(const char *line)
+// Whether the line has the form "IP NAME" that actord writes.
+static bool is_entry(const char *line)
 {
     char entry[ENTRY_MAX];
     size_t len = strcspn(line, "\r\n"), ip_len = strcspn(line, " \r\n");
     if (len >= sizeof entry || ip_len == len) {
-        return NULL;
+        return false;
     }
     memcpy(entry, line, len);
     entry[ip_len] = entry[len] = '\0';
-    return render_is_host_address(entry) && render_is_host_name(entry + ip_len + 1)
-               ? line + ip_len + 1
-               : NULL;
+    return render_is_host_address(entry) && render_is_host_name(entry + ip_len + 1);
 }
 
 char *hosts_block_apply(const char *old, const char *update)
 {
     char *text = NULL;
     size_t len;
-    const char *end_marker = strstr(update, "\n" END) + 1, *names = next_line(end_marker);
+    const char *end_marker = strstr(update, "\n" END) + 1;
     // Find the old block. If its end marker is missing, only the begin marker is replaced, because
     // the extent of the block is unknown.
     const char *begin = find_line(old, update);
@@ -77,24 +72,22 @@ char *hosts_block_apply(const char *old, const char *update)
     bool is_in_other_block = false, needs_line_end = false;
     FILE *out = open_memstream(&text, &len);
     for (const char *line = old; out != NULL && *line != '\0'; line = next_line(line)) {
-        const char *name = entry_name(line);
         bool is_marker = is_same_line(line, update) || is_same_line(line, end_marker);
         if (!is_marker &&
             (strncmp(line, BEGIN, strlen(BEGIN)) == 0 || strncmp(line, END, strlen(END)) == 0)) {
             is_in_other_block = line[2] == 'B';
         }
         bool is_in_block = end != NULL && line > begin && line < end;
-        bool is_ours =
-            name != NULL && !is_in_other_block && (is_in_block || find_line(names, name) != NULL);
+        bool is_ours = is_in_block && !is_in_other_block && is_entry(line);
         if (line == begin) {
-            fwrite(update, 1, (size_t)(names - update), out);
+            fputs(update, out);
         } else if (!is_marker && !is_ours) {
             fwrite(line, 1, (size_t)(next_line(line) - line), out);
             needs_line_end = next_line(line)[-1] != '\n';
         }
     }
     if (out != NULL && begin == NULL) {
-        fprintf(out, "%s%.*s", needs_line_end ? "\n" : "", (int)(names - update), update);
+        fprintf(out, "%s%s", needs_line_end ? "\n" : "", update);
     }
     return render_finish(out, &text);
 }

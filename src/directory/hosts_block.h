@@ -5,14 +5,12 @@
 
 #include "directory.h"
 
-// Returns the input for hosts_block_apply(): the group's hosts entries between two marker lines,
-// followed by the names of all known members, one per line. The caller frees the text. NULL: out of
-// memory.
+// Returns the input for hosts_block_apply(): the group's hosts entries between two marker lines.
+// The caller frees the text. NULL: out of memory.
 char *hosts_block_update(const struct directory *directory, const char *group);
 
 // Returns the hosts file text `old` with the group's marked section replaced by the one in
-// `update`, or appended. Unmarked lines "IP NAME" of known members, as release 0.2.0 wrote them,
-// are removed. The caller frees the text. NULL: out of memory.
+// `update`, or appended. The caller frees the text. NULL: out of memory.
 char *hosts_block_apply(const char *old, const char *update);
 
 #endif

@@ -9,7 +9,7 @@ from clock import Skip, check, now, wait_until
 from ctl import ctl, start_agent
 from world import World
 
-FOREIGN = "127.0.0.1\tlocalhost\n192.0.2.50 nas\n"
+FOREIGN = "127.0.0.1\tlocalhost\n192.0.2.50 nas\n192.0.2.99 a\n"
 
 
 def block(*lines: str) -> str:
@@ -18,9 +18,9 @@ def block(*lines: str) -> str:
 
 @case(seconds=3, long_lease=True)
 def hosts_file_shared(world: World) -> None:
-    """Foreign lines, also later ones, the owner and the mode stay; a line that 0.2.0 wrote is adopted."""
+    """Foreign lines, also later ones and those with a member's name, the owner and the mode stay."""
     hosts = world.dir / "hosts"
-    hosts.write_text(FOREIGN + "192.0.2.99 a\n")
+    hosts.write_text(FOREIGN)
     hosts.chmod(0o640)
     if os.geteuid() == 0:
         os.chown(hosts, 1234, 1235)

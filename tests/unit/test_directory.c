@@ -414,24 +414,23 @@ TEST(hosts_export_has_only_present_nodes_with_valid_names_and_addresses,
 #define BLOCK BEGIN "10.0.0.1 a\n" END
 #define OTHER_BLOCK "# BEGIN actord group g2\n10.0.0.2 b\n# END actord group g2\n"
 
-// Member a is present, and member b is known but away.
 static const struct {
     const char *before, *after;
 } hosts_files[] = {
     {"", BLOCK},
     {"127.0.1.1 a\n10.0.0.9 nas", "127.0.1.1 a\n10.0.0.9 nas\n" BLOCK},
-    {"10.0.0.7 a\n10.0.0.2 b\n10.0.0.3 bb\n", "10.0.0.3 bb\n" BLOCK},
+    {"10.0.0.7 a\n" BLOCK "10.0.0.1 a\n", "10.0.0.7 a\n" BLOCK "10.0.0.1 a\n"},
     {"10.0.0.2\tb\n10.0.0.2 b alias\n", "10.0.0.2\tb\n10.0.0.2 b alias\n" BLOCK},
     {"# x\n" BEGIN "10.0.0.5 old\n# note\n" END "10.0.0.9 nas",
      "# x\n" BLOCK "# note\n10.0.0.9 nas"},
-    {BEGIN "10.0.0.1 a\n10.0.0.9 nas\n", BLOCK "10.0.0.9 nas\n"},
+    {BEGIN "10.0.0.1 a\n10.0.0.9 nas\n", BLOCK "10.0.0.1 a\n10.0.0.9 nas\n"},
     {"# BEGIN actord group g\r\n10.0.0.5 old\r\n# END actord group g\r\n", BLOCK},
     {OTHER_BLOCK, OTHER_BLOCK BLOCK},
 };
 
 TEST(a_hosts_file_keeps_foreign_lines, .loops = sizeof hosts_files / sizeof *hosts_files)
 {
-    static const char update[] = BLOCK "a\nb\n";
+    static const char update[] = BLOCK;
     char *once = hosts_block_apply(hosts_files[_i].before, update);
     char *twice = hosts_block_apply(once, update);
     ck_assert_str_eq(once, hosts_files[_i].after);
