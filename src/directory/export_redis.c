@@ -33,7 +33,7 @@ struct group_export {          // the state of one group
     struct agent_group *group; // NULL: none
     bool is_restored;          // the nodes that a previous run stored in Redis have been read
     bool is_stale;
-    bool is_due; // the keys that other programs write are due to be read
+    bool is_due; // the keys are due to be rewritten, and those of other programs to be read
     bool has_left;
 };
 
@@ -110,15 +110,9 @@ static void add_fresh(const struct exporter *exporter, const struct group_export
     }
 }
 
-static void start_refreshing(struct exporter *exporter, const struct group_export *state)
-{
-    struct resp_commands commands = {0};
-    add_fresh(exporter, state, &commands);
-    exporter->job = REFRESH;
-    redis_send(exporter->redis, &commands);
-}
-
-static void start_writing(struct exporter *exporter, struct group_export *state)
+// A REFRESH writes the same keys, which Redis may have lost to FLUSHDB or eviction, but is no
+// change.
+static void start_writing(struct exporter *exporter, struct group_export *state, enum job job)
 {
     const struct directory *directory = state->group->directory;
     char peers[KEY_MAX], self[KEY_MAX], link[KEY_MAX];
@@ -132,10 +126,12 @@ static void start_writing(struct exporter *exporter, struct group_export *state)
     resp_commands_add_words(&commands, "SET", self, directory->self.uuid, NULL);
     resp_commands_add_words(&commands, "SET", link, directory->link_is_up ? "up" : "down", NULL);
     add_fresh(exporter, state, &commands);
-    resp_commands_add_words(&commands, "PUBLISH", peers, directory->self.uuid, NULL);
+    if (job == WRITE) {
+        resp_commands_add_words(&commands, "PUBLISH", peers, directory->self.uuid, NULL);
+    }
     resp_commands_add_words(&commands, "EXEC", NULL);
     state->is_stale = false;
-    exporter->job = WRITE;
+    exporter->job = job;
     exporter->written = commands.len;
     redis_send(exporter->redis, &commands);
 }
@@ -304,10 +300,10 @@ static void start_job(struct exporter *exporter, int at)
     if (!state->is_restored) {
         start_reading(exporter, RESTORE);
     } else if (state->is_stale) {
-        start_writing(exporter, state);
+        start_writing(exporter, state, WRITE);
     } else if (state->is_due && !state->has_left) {
         state->is_due = false;
-        start_refreshing(exporter, state);
+        start_writing(exporter, state, REFRESH);
     }
 }
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The directory in a Redis that dies, hangs, refuses, or is something else: actord goes on, and says
 what the Redis says."""
+import contextlib
 import json
 import os
 import time
@@ -11,7 +12,7 @@ import manual
 from cases import case
 from clock import ALLOWANCE, check, check_duration, now, wait_until
 from processes import Node
-from redis_server import Impostor, Redis
+from redis_server import Connection, Impostor, Redis
 from world import World
 
 RIGHT = 2.0  # after it is back
@@ -78,6 +79,22 @@ def redis_killed(world: World) -> None:
         world.await_word(shelf.a, "Redis at 127.0.0.1: the server closed the connection")
         world.await_word(shelf.a, "directory to Redis works again")
     live_through(world, shelf, die)
+
+
+@case(seconds=10, long_lease=True)
+def redis_flushed(world: World) -> None:
+    """Keys that are lost on a live connection return within an interval, and that is not published as a change."""
+    redis = start_redis(world)
+    shelf = Shelf(world, redis=redis)
+    world.wait("directory", 10, shelf.is_right)
+    world.await_turns(3, after=now())
+    with contextlib.closing(Connection(redis.path)) as listener:
+        listener.ask("SUBSCRIBE", "actor:g:peers")
+        redis.ask("FLUSHDB")
+        shelf.await_right(now(), "the flush")
+        check(redis.ask("EXISTS", "actor:g:self", "actor:g:link", "actor:g:fresh") == 3, "a key is missing")
+        first = listener.ask("PING")
+        check(first[0] == "pong", f"the agent has published {first}")
 
 
 @case(seconds=20, long_lease=True)
