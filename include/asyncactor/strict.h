@@ -58,8 +58,8 @@ int actor_strict_config_set_store(struct actor_strict_config *config, const char
 // unusable backup makes actor_strict_new() fail, and leaves the stored state unchanged.
 int actor_strict_config_reset(struct actor_strict_config *config, const char *backup);
 // A store belongs to the node name that last opened it, and actor_strict_new() fails under another
-// configured name. This function lets the node take over the store of its former `name`. A node
-// that is named after its host needs no such call. Default, and NULL: none.
+// name, also a new host name. This function lets the node take over the store of its former `name`.
+// Default, and NULL: none.
 int actor_strict_config_set_renamed_from(struct actor_strict_config *config, const char *name);
 // Sets the endpoint on which this member accepts other members: "ADDRESS:PORT", "[IPV6]:PORT" (port
 // 0: any) or "unix:PATH". Default: any port, on all addresses if a key is set, else on 127.0.0.1.

@@ -145,7 +145,6 @@ static int open_replica(struct actor_strict *s, char *errmsg, size_t errmsg_size
                                 .backup = s->config.backup[0] != '\0' ? s->config.backup : NULL,
                                 .node = actor_link_name(s->actor->link),
                                 .former_node = s->config.former_name,
-                                .is_host_name = !s->actor->link->config.is_name_set,
                                 .listen = member_address_listen(&s->config),
                                 .key = s->config.has_key ? s->config.key : NULL,
                                 .election_ns = s->config.election_ns,

@@ -244,23 +244,19 @@ def start_on_host(world: World, host: str, store: str, *options: str) -> Node:
 
 
 @case(seconds=6)
-def store_follows_host_name(world: World) -> None:
-    """A node without a configured name keeps its store under a new host name. A copy on another host stops."""
+def store_of_another_host_is_refused(world: World) -> None:
+    """A store is refused under a new host name, as on a clone, unless the node says that it was renamed."""
     node = start_on_host(world, "old", "a.db", "--strict-expect", "1")
     await_ready(world, [node])
     add(node)
     identity = status(node)["id"]
     node.kill()
-    node = start_on_host(world, "new", "a.db")
+    clone = start_on_host(world, "clone", "a.db")
+    clone.may_end = True
+    check(clone.wait(10) != 0, str(clone.log))
+    world.await_word(clone, "belongs to node old, not to clone")
+    node = start_on_host(world, "new", "a.db", "--strict-renamed-from", "old")
     await_socket(world, node.socket)
     world.await_word(node, "belonged to node old, and now belongs to new")
     check(add(node) == 2 and status(node)["id"] == identity, "the member has not kept its store")
     check(ask(node, "strict", "status")["leader"] == "new", "the member has kept its old name")
-    node.freeze()
-    copy_store(world, "a", "copy")
-    node.thaw()
-    copy = start_on_host(world, "clone", "copy.db")
-    copy.may_end = True
-    check(copy.wait(20) == 1, str(copy.log))
-    world.await_word(copy, "another process already runs as member")
-    check(add(node) == 3, "the original has stopped")

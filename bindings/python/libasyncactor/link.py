@@ -95,7 +95,6 @@ class Link:
         check(lib.actor_link_config_check(config), lib.actor_link_config_why(config))
         self._name_scope = encode(prefix or "actor") if name is None else None
         self._name_claim: socket.socket | None = None
-        self._default_name = socket.gethostname().split(".")[0]
         self._handle = Handle(NOT_STARTED)
         self._actors: list[Actor] = []
         self._is_started = False
@@ -147,9 +146,7 @@ class Link:
             if self._name_scope is not None:
                 groups = sorted(encode(actor.group) for actor in self._actors)
                 name, self._name_claim = claim_name(b"/".join([self._name_scope, *groups]))
-                if name != self._default_name:  # a strict store follows the host name only if no name was set
-                    lib.actor_link_config_set_name(self._config, encode(name))
-                    self._default_name = name
+                lib.actor_link_config_set_name(self._config, encode(name))
             if not self._has_logger:
                 self._log_relay = LogRelay(self._config)
             made = ffi.new("struct actor_link **")

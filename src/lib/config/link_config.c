@@ -81,7 +81,6 @@ int actor_link_config_set_name(struct actor_link_config *config, const char *nam
                             "characters, '/', '+' or '#'");
     }
     memcpy(config->name, name, strlen(name) + 1);
-    config->is_name_set = true;
     return config_error_clear(&config->errors, __func__);
 }
 

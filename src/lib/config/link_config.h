@@ -52,7 +52,6 @@ struct access_sources {
 // which actor_link_set_tags() may replace the tags.
 struct actor_link_config {
     char name[NAME_MAX_BYTES + 1];
-    bool is_name_set; // false: `name` comes from the host name
     char prefix[PREFIX_MAX + 1];
     char keys_file[FILE_MAX + 1];       // the keys for packet encryption; "": none
     char state_directory[FILE_MAX + 1]; // "": none

@@ -11,8 +11,8 @@
 #include <syslog.h>
 
 // Checks that the store belongs to this node, and records the node's name in it. A new store, or a
-// store of release 0.2.0, has no name yet and is accepted. A node without a configured name takes
-// over the store, because its host name may have changed; only rule Q20 then detects a copy.
+// store of release 0.2.0, has no name yet and is accepted. A new host name is no exception,
+// because a clone that cannot reach the original looks just like a renamed host.
 bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size)
 {
     const char *owner = replica_meta(r, "node", NULL), *node = r->config.node;
@@ -21,10 +21,10 @@ bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size)
         return true;
     }
     bool is_renamed = owner != NULL && strcmp(owner, node) != 0;
-    if (is_renamed && strcmp(owner, former) != 0 && !r->config.is_host_name) {
+    if (is_renamed && strcmp(owner, former) != 0) {
         snprintf(errmsg, errmsg_size,
                  "the store %s belongs to node %s, not to %s; if it is a copy, delete it so that "
-                 "this node joins as a new member; if the node was renamed, set "
+                 "this node joins as a new member; if the node or its host was renamed, set "
                  "--strict-renamed-from %s",
                  r->config.file, owner, node, owner);
         return false;

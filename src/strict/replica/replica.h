@@ -42,7 +42,6 @@ struct replica_config {
     const char *node; // the node name that the store must belong to; NULL: no check
     // The node's name before a rename; a store under that name is accepted too. May be NULL.
     const char *former_node;
-    bool is_host_name;  // `node` is not configured, so a store under any name is accepted
     const char *listen; // the listening endpoint (see mesh.h)
     const uint8_t *key; // the group key of MESH_KEY_BYTES, or NULL
     int64_t election_ns;
