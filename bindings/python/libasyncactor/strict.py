@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: MIT
 """Strict groups: objects and locks that all members share, in one order for everybody (doc/optional/strict.md).
 
-    with Actor("mqtt://broker", group="shop", name="a") as actor, Strict(actor, expect=3) as shared:
-        shared.call("counter/sold", "add", 1)
-        with shared.lock("till"):
-            ...
+    with Actor("mqtt://broker", group="shop", name="a") as actor:
+        with Strict(actor, expect=3, store="a.db") as shared:
+            shared.call("counter/sold", "add", 1)
+            with shared.lock("till"):
+                ...
 
 doc/optional/objects.md names the objects and their operations. Times are seconds.
 """
@@ -24,6 +25,7 @@ from .locks import CallError, Lock
 __all__ = ["CallError", "Lock", "OwnObject", "Strict"]
 
 _ROOM = 65536 + 16  # what an answer may have
+_REQUIRED: Any = ...
 
 OnAnswer = Callable[[int, bytes], None]
 
@@ -91,6 +93,7 @@ _OWN_OPS = ffi.new("struct actor_object_ops *", {"apply": lib.own_apply, "save":
 class Strict:
     """Makes the actor's group a strict one, and starts the actor. All nodes of the group must do so.
 
+    store: the member's file; required, unless votes=False. With None, a restart of most members loses the data.
     objects: the program's own objects by name, in the same order on all members.
     reset: deletes the stored state, so that the node starts as a new member.
     The other settings are those of actor_strict_config_set_...() in strict.h.
@@ -99,10 +102,15 @@ class Strict:
     """
 
     def __init__(self, actor: Actor, *, objects: Mapping[str, OwnObject] | None = None,
-                 store: FilePath | None = None, key_file: FilePath | None = None, expect: int | None = None,
+                 store: FilePath | None = _REQUIRED, key_file: FilePath | None = None, expect: int | None = None,
                  voters: int | None = None, votes: bool | None = None, listen: Text | None = None,
                  address: Text | None = None, election: float | None = None, replace: float | None = None,
                  memory: int | None = None, renamed_from: Text | None = None, reset: bool = False) -> None:
+        if store is _REQUIRED:
+            if votes is None or votes:
+                raise TypeError("Strict() needs store=FILE, so that acknowledged calls outlast a restart; "
+                                "store=None keeps them only in memory")
+            store = None
         config = ffi.gc(lib.actor_strict_config_new(), lib.actor_strict_config_free)
         self._objects = {name: ffi.new_handle(own) for name, own in (objects or {}).items()}
         for name, handle in self._objects.items():

@@ -255,7 +255,7 @@ def fork(world: World) -> None:
             return result
         actor = Actor(URL, DIR.name, **QUICK).start()
         lead = actor.leadership(20).__enter__()
-        shared = Strict(Actor(URL, "strict", name="one"), expect=1)
+        shared = Strict(Actor(URL, "strict", name="one"), expect=1, store=None)
         lock = shared.lock("l").__enter__()
         host = socket.gethostname().split(".")[0]
         """)
@@ -279,6 +279,14 @@ def fork_with_mqtt(world: World) -> None:
                     os._exit("after fork()" not in raised(Actor(url, name="child").start))
                 status = os.waitpid(pid, 0)[1]
             status""", 0)
+
+
+@case(seconds=1)
+def strict_needs_store(world: World) -> None:
+    """A member that may vote must say where it stores its data, or that it stores none."""
+    one = program(world, "one")
+    one.expect_error("Strict(Actor(URL, name='one'), expect=1)", "TypeError: .* needs store=")
+    one.expect("Strict(Actor(URL, name='two'), votes=False).close()", None)
 
 
 @case(seconds=6)
@@ -323,7 +331,7 @@ def second_lock_object(world: World) -> None:
     """A second Lock object neither claims nor releases what another thread or task holds through a Lock of its own."""
     one = program(world, "one", """
         from concurrent.futures import ThreadPoolExecutor
-        shared = Strict(Actor(URL, name="one"), expect=1)
+        shared = Strict(Actor(URL, name="one"), expect=1, store=None)
         def interfere():
             lock = shared.lock("l")
             return [lock.is_held, lock.release()]
@@ -346,7 +354,7 @@ def values(world: World) -> None:
     """Calls take bytes and paths beside JSON values, and refuse a value beyond the limit."""
     one = program(world, "one", """
         actor = Actor(URL, name="one")
-        shared = Strict(actor, expect=1)
+        shared = Strict(actor, expect=1, store=None)
         value = {"bytes": b"\\0\\xff" * 200, "numbers": [0, -1, 24, -257, 2**40, -2**63, 1.5, 0.1], "é": [True, None]}
         shared.call("dict/d", "set", "k", value)
         shared.call(b"dict/d", "set", "path", DIR)

@@ -206,6 +206,19 @@ def majority_suffices(world: World) -> None:
         node.expect("notes.note(sync=True)", count)
 
 
+@case(seconds=1)
+def open_port_needs_password(world: World) -> None:
+    """A node that other hosts could reach is refused without a password, and with an empty one."""
+    lan = Lan(1)
+    world.stack.callback(lan.close)
+    puppet, me = Puppet(world, "a", lan.hosts[0].prefix), f"{lan.hosts[0].address}:4321"
+    puppet.send(NOTES)
+    for arguments in (f"{me!r}, []", f"{me!r}, [], SyncObjConf(password='')", f"None, [{me!r}]",
+                      "'127.0.0.1:4321', [], SyncObjConf(bindAddress='0.0.0.0:4321')",
+                      "'127.0.0.1:4321', [], listen='0.0.0.0:4321'"):
+        puppet.expect_error(f"SyncObj({arguments})", "ValueError: .*password")
+
+
 @case(seconds=8)
 def between_hosts(world: World) -> None:
     """Partners on three hosts need no broker, and replace a leader that is cut off. A read-only node follows."""

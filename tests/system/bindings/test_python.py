@@ -100,7 +100,8 @@ def a_cancelled_wait_leaves_in_order() -> None:
 
 
 def a_strict_group() -> None:
-    with Actor("local:", group="python-7", name="python") as actor, Strict(actor, expect=1, voters=1) as shared:
+    actor = Actor("local:", group="python-7", name="python")
+    with actor, Strict(actor, expect=1, voters=1, store=None) as shared:
         assert [shared.call("counter/c", "add", 2) for _ in range(2)] == [2, 4]
         shared.call("dict/d", "set", "k", {"a": [1, 2.5, None]})
         assert shared.call("dict/d", "get", "k") == {"a": [1, 2.5, None]}

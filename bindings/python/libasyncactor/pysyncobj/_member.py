@@ -105,9 +105,15 @@ class Member:
             return
         self._url = _network.unicast_url(self._endpoint, self.listed - {self.node})
         self.settings.setdefault("listen", _network.join(*self._endpoint))
-        if not self.has_secret and not _network.is_loopback(self._endpoint[0]):
-            logger.warning("no password is set, so anybody who can reach %s can read and change the replicated "
-                           "objects", self.settings["listen"])
+        self._refuse_open_port(self._endpoint)
+
+    def _refuse_open_port(self, endpoint: tuple[str, int]) -> None:
+        if self.conf.password or self.settings.get("key_file") is not None:
+            return
+        for exposed in endpoint, _network.resolve(os.fsdecode(self.settings["listen"] or "0.0.0.0:0")):
+            if exposed is not None and not _network.is_loopback(exposed[0]):
+                raise ValueError(f"anybody who can reach {_network.join(*exposed)} could read and change the "
+                                 "replicated objects; give all nodes the same SyncObjConf(password=...) or key_file")
 
     def start(self) -> None:
         """Joins the group, once. If the port is in use, the supervisor tries again."""

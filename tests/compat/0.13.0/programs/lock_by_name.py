@@ -6,7 +6,7 @@ import sys
 from libasyncactor import Actor
 from libasyncactor.strict import Strict
 
-with Actor(sys.argv[1], "shop", name="a") as actor, Strict(actor, expect=1) as shared:
+with Actor(sys.argv[1], "shop", name="a") as actor, Strict(actor, expect=1, store=None) as shared:
     print(shared.call("counter/sold", "add", 1, timeout=60))
     first = shared.lock("till")
     print(first.acquire(), shared.lock("till").is_held, shared.lock("door").is_held)
