@@ -104,3 +104,15 @@ def password_is_hidden(world: World) -> None:
     world.wait("start", 5, lambda: node.log)
     words = pathlib.Path(f"/proc/{node.process.pid}/cmdline").read_text()
     check("secret" not in words and "me:******@127.0.0.1" in words, words)
+
+
+@case(seconds=1)
+def webhook_path_is_hidden(world: World) -> None:
+    """The command line shows neither the path nor the query of a web address, but all words of the command."""
+    url = "http://127.0.0.1:1"
+    hooks = [f"--on=alert={url}/a@secret", "--on", f"alert={url}?secret", "--on", f"alert=: mqtt://h {url}/secret"]
+    command = ["sh", "-c", "exec sleep 600", "https://me:word@host/path"]
+    node = world.node("a", *hooks, "--", *command, url="mqtt://127.0.0.1:1")
+    world.wait("start", 5, lambda: node.log)
+    words = pathlib.Path(f"/proc/{node.process.pid}/cmdline").read_text()
+    check("secret" not in words and f"alert={url}?******" in words and "\0".join(command) in words, words)

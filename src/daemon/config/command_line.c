@@ -6,6 +6,7 @@
 #include <getopt.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 enum { FIRST_LONG = 256, LONGS_MAX = 128, INDENT = 26, WIDTH = 100 };
 
@@ -125,15 +126,37 @@ void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
     }
 }
 
-void command_line_hide_passwords(int argc, char **argv)
+// Returns what follows the host of the word's first http or https URL, or else the word's end.
+static char *find_web_path(char *word)
 {
-    for (int i = 1; i < argc; i++) {
-        char *login = strstr(argv[i], "://");
-        char *at = login != NULL ? strrchr(login, '@') : NULL;
-        char *colon = at != NULL ? memchr(login + 3, ':', (size_t)(at - login - 3)) : NULL;
-        if (colon != NULL) {
-            memset(colon + 1, '*', (size_t)(at - colon - 1));
+    for (char *at = word; *at != '\0'; at++) {
+        if (strncasecmp(at, "http://", strlen("http://")) == 0 ||
+            strncasecmp(at, "https://", strlen("https://")) == 0) {
+            char *host = strstr(at, "://") + strlen("://");
+            char *end = host + strcspn(host, "/?#");
+            return *end != '\0' ? end + 1 : end;
         }
+    }
+    return word + strlen(word);
+}
+
+static void hide_password(char *word)
+{
+    char *login = strstr(word, "://");
+    char *at = login != NULL ? strrchr(login, '@') : NULL;
+    char *colon = at != NULL ? memchr(login + 3, ':', (size_t)(at - login - 3)) : NULL;
+    if (colon != NULL) {
+        memset(colon + 1, '*', (size_t)(at - colon - 1));
+    }
+}
+
+// The command shows its words itself, and scripts may look for them.
+void command_line_hide_secrets(int argc, char **argv)
+{
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
+        char *path = find_web_path(argv[i]);
+        memset(path, '*', strlen(path));
+        hide_password(argv[i]);
     }
 }
 

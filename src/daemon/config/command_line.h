@@ -9,8 +9,9 @@
 void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
                         struct diagnostics *diagnostics);
 
-// Masks the passwords of URLs in argv, which every user can read (ps).
-void command_line_hide_passwords(int argc, char **argv);
+// Masks the passwords of URLs and the paths of web addresses in the options of argv, which every
+// user can read (ps).
+void command_line_hide_secrets(int argc, char **argv);
 
 // These print to standard output: the help has all options, and the usage fits on a screen.
 void command_line_print_help(void);
