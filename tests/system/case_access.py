@@ -5,11 +5,13 @@ import json
 import sys
 from typing import Optional
 
+import api
 import manual
 from cases import case
 from clock import check
 from ctl import ACTORCTL, ctl, start_agent
 from lan import Lan
+from processes import free_port
 from world import World
 
 # Prints the status of each request [PORT, METHOD, PATH, TOKEN], sent under a name that the agent does not know.
@@ -17,7 +19,7 @@ CLIENT = """
 import http.client, json, sys
 for port, method, path, token in json.loads(sys.argv[2]):
     connection = http.client.HTTPConnection(sys.argv[1], port, timeout=20)
-    headers = {"Host": "web1.example"} if method == "GET" else {"Host": "localhost"}
+    headers = {"Host": f"web1.example:{port}"} if method == "GET" else {"Host": "localhost"}
     headers.update({"Authorization": "Bearer " + token} if token else {})
     connection.request(method, path, None if method == "GET" else "5", headers)
     print(connection.getresponse().status)
@@ -63,3 +65,15 @@ def reading_from_another_host(world: World) -> None:
 
     (world.dir / "read").unlink()
     expect((STATUS_PORT, "GET", "/metrics", None, 401), (STATUS_PORT, "GET", "/metrics", JWT, 401))
+
+
+@case(seconds=1)
+def status_port_refuses_rebinding(world: World) -> None:
+    """A status port on loopback refuses a foreign name with its own port, but not the names of a reverse proxy."""
+    port = free_port()
+    node = start_agent(world, "a", "--status-listen", f"127.0.0.1:{port}", "--allow-host", "known.example")
+    check(ctl(node, "status").returncode == 0, "the agent does not respond")
+    expected = {f"site.example:{port}": 403, f"localhost:{port}": 200, f"known.example:{port}": 200,
+                "site.example": 200, "site.example:8443": 200}
+    found = {host: api.ask(port, "/v1/groups", headers={"Host": host})[0] for host in expected}
+    check(found == expected, found)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "auth.h"
 
+#include "base/format/url.h"
 #include "base/os/endpoint.h"
 #include "base/os/secret_file.h"
 #include "daemon/http/http_endpoint.h"
@@ -12,6 +13,8 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
+
+enum { HTTP_PORT = 80 };
 
 void auth_init(struct auth *auth, const char *endpoint, const struct agent *agent)
 {
@@ -116,17 +119,36 @@ static bool check_host(const struct auth *auth, const struct request *request,
     return is_allowed;
 }
 
+// Whether a browser may have sent the request straight to a listener on loopback. A reverse proxy
+// passes on a Host with its own port.
+static bool is_direct_on_loopback(const struct request *request)
+{
+    struct endpoint own = {.len = sizeof own.address};
+    struct MHD_Daemon *server =
+        MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_DAEMON)->daemon;
+    const int fd = MHD_get_daemon_info(server, MHD_DAEMON_INFO_LISTEN_FD)->listen_fd;
+    const char *host = request_header(request, "Host");
+    if (host == NULL || getsockname(fd, &own.any, &own.len) != 0 || !is_loopback(&own.any)) {
+        return false;
+    }
+    const int port = url_split_authority(host, strlen(host)).port;
+    const in_port_t own_port = own.any.sa_family == AF_INET ? own.v4.sin_port : own.v6.sin6_port;
+    return (port != 0 ? port : HTTP_PORT) == ntohs(own_port);
+}
+
 // The Host header matters only if the client is trusted for being local: a foreign web page has no
-// token, and an open listener has nothing to protect.
+// token, and a listener that other hosts can reach has nothing to protect.
 static bool admit_read(const struct auth *auth, const struct request *request,
                        struct response *response)
 {
     const struct settings *settings = auth->agent->settings;
     bool is_for_status =
         settings->status_listen != NULL && strcmp(settings->status_listen, auth->endpoint) == 0;
-    if ((is_for_status && settings->read_token_file == NULL) ||
-        has_token(request, settings->read_token_file) || has_token(request, settings->token_file)) {
+    if (has_token(request, settings->read_token_file) || has_token(request, settings->token_file)) {
         return true;
+    }
+    if (is_for_status && settings->read_token_file == NULL) {
+        return !is_direct_on_loopback(request) || check_host(auth, request, response);
     }
     if (!is_for_status && is_loopback(peer_of(request))) {
         return check_host(auth, request, response);
