@@ -15,6 +15,7 @@ from clock import check
 from ctl import ACTORCTL, ask, ctl, start_agent
 from mqtt import Tap
 from processes import Node
+from subscriber import stored_agent
 from world import World
 
 LAST_OF_PAGE = "s0998 &after=%41?ü"  # the thousandth name, which the request for the second page carries
@@ -38,7 +39,7 @@ def start_keeper(world: World, group: str, settings: str) -> Node:
     """Returns an agent that has taken a turn, and so has subscribed."""
     file = world.dir / "actord.conf"
     file.write_text(f"leave-after = 0\n{settings}")
-    agent = start_agent(world, "a", "--config", str(file), groups=(group,))
+    agent = stored_agent(world, "a", "--config", str(file), groups=(group,))
     world.await_event("tag", 10)
     return agent
 

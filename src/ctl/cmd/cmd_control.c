@@ -74,6 +74,7 @@ static int send_to(const struct agent *agent, const struct args *args, const cha
     if (group == NULL) {
         return status;
     }
+    print_warnings(group);
     if (args->is_json) {
         print_json(group);
     }
@@ -126,7 +127,7 @@ static int store(const struct agent *agent, const struct args *args, const char 
     if (is_unstored(group, key, "no-directory") && has_service(group) &&
         strcmp(args->name, "disable") == 0) {
         fail(STATUS_OK,
-             "warning: the agent has no STATE_DIRECTORY, so its restart enables the host");
+             "warning: the agent has no state directory, so its restart enables the host");
     }
     json_decref(group);
     return status;

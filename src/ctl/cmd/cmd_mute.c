@@ -22,10 +22,7 @@ static json_t *send_words(const struct agent *agent, const struct args *args, co
     json_t *body = json_pack("{s:o, s:o*}", "names", words, "for",
                              args->for_s > 0 ? json_real(args->for_s) : NULL);
     json_t *response = rest_group_call(agent, args, "POST", resource, body, status);
-    const json_t *warnings = json_object_get(response, "warnings");
-    for (size_t i = 0; json_is_string(json_array_get(warnings, i)); i++) {
-        fail(STATUS_OK, "warning: %s", json_string_value(json_array_get(warnings, i)));
-    }
+    print_warnings(response);
     return response;
 }
 

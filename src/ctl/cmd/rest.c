@@ -133,3 +133,11 @@ json_t *rest_group_call(const struct agent *agent, const struct args *args, cons
     }
     return rest_call(agent, method, path, body, status);
 }
+
+void print_warnings(const json_t *response)
+{
+    const json_t *warnings = json_object_get(response, "warnings");
+    for (size_t i = 0; json_is_string(json_array_get(warnings, i)); i++) {
+        fail(STATUS_OK, "warning: %s", json_string_value(json_array_get(warnings, i)));
+    }
+}

@@ -43,6 +43,9 @@ static inline const char *rest_text(const json_t *object, const char *key)
 
 void print_json(const json_t *json);
 
+// Prints the list `warnings` of a response, which may be NULL.
+void print_warnings(const json_t *response);
+
 // Returns whether Jansson rejected valid JSON that it cannot represent: a number out of range, or
 // U+0000 in a key.
 bool exceeds_json_parser(const json_error_t *error);

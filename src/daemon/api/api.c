@@ -13,6 +13,7 @@
 #include "presence_metrics.h"
 #include "register_routes.h"
 #include "reload_route.h"
+#include "stored_response.h"
 
 #include "base/format/exact_json.h"
 #include "base/os/clock.h"
@@ -422,6 +423,14 @@ static void control(const struct api_route *route, struct agent_group *group,
     }
 }
 
+static void post_forget(struct agent_group *group, const json_t *body, struct response *response)
+{
+    register_routes_forget(group, body, response);
+    if (response->body == NULL) {
+        stored_response_defer(group, group_json(group->agent->api, group), response);
+    }
+}
+
 static void post_reload(void *context, const struct request *request, struct response *response)
 {
     struct api *api = context;
@@ -448,7 +457,7 @@ static const struct api_route routes[] = {
     {"GET", "/v1/groups/*/outages", .query = outages_route_get},
     {"GET", "/v1/groups/*/outages/recent", .query = outages_route_get_recent},
     {"GET", "/v1/groups/*/watches", .query = register_routes_watches},
-    {"POST", "/v1/groups/*/forget", .control = register_routes_forget},
+    {"POST", "/v1/groups/*/forget", .control = post_forget},
     {"GET", "/v1/groups/*/mutes", .query = mute_routes_list},
     {"POST", "/v1/groups/*/mute", .control = mute_routes_mute},
     {"POST", "/v1/groups/*/unmute", .control = mute_routes_unmute},

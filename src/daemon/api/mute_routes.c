@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "mute_routes.h"
 
-#include "base/format/exact_json.h"
+#include "api.h"
 #include "base/os/buffer.h"
 #include "base/os/clock.h"
 #include "daemon/agent/agent.h"
@@ -9,6 +9,7 @@
 #include "daemon/base/shared_traits.h"
 #include "daemon/register/mute_commands.h"
 #include "daemon/register/register_query.h"
+#include "stored_response.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -16,12 +17,6 @@
 #include <string.h>
 
 enum { PAGE_ROWS = 1000, TAGS_MAX = 16, FOR_MAX_S = 1000000000 };
-
-static void respond(struct response *response, json_t *body)
-{
-    response->body = exact_json_dumps(body, 0);
-    json_decref(body);
-}
 
 static bool has_register(const struct agent_group *group, struct response *response)
 {
@@ -76,9 +71,9 @@ void mute_routes_list(struct agent_group *group, const struct request *request,
             next = json_sprintf("%" PRIu32, position - 1);
         }
     }
-    respond(response,
-            json_pack("{s:I, s:o, s:o?, s:s*}", "total", (json_int_t)table->in_force, "mutes", rows,
-                      "next", next, "outdated", register_blindness(group)));
+    api_send_json(response,
+                  json_pack("{s:I, s:o, s:o?, s:s*}", "total", (json_int_t)table->in_force, "mutes",
+                            rows, "next", next, "outdated", register_blindness(group)));
 }
 
 // --- The names that words stand for --------------------------------------------------------------
@@ -278,9 +273,11 @@ static void mute(struct agent_group *group, const struct selection *selection, i
     }
     const int64_t until_ms = mute_table_find(table, register_key(names[0]), names[0])->until_ms;
     log_command(group, "muted", count, words, until_ms);
-    respond(response, json_pack("{s:I, s:s?, s:o}", "count", (json_int_t)count, "until",
-                                until_ms != 0 ? utc_text(until_ms).text : NULL, "warnings",
-                                list_warnings(group)));
+    stored_response_defer(group,
+                          json_pack("{s:I, s:s?, s:o}", "count", (json_int_t)count, "until",
+                                    until_ms != 0 ? utc_text(until_ms).text : NULL, "warnings",
+                                    list_warnings(group)),
+                          response);
 }
 
 void mute_routes_mute(struct agent_group *group, const json_t *body, struct response *response)
@@ -310,8 +307,10 @@ void mute_routes_unmute(struct agent_group *group, const json_t *body, struct re
         const char *const *names = selected_names(&selection, &selected);
         const size_t count = mutes_end(group, names, selected);
         log_command(group, "unmuted", count, words, 0);
-        respond(response, json_pack("{s:I, s:o}", "count", (json_int_t)count, "warnings",
-                                    list_warnings(group)));
+        stored_response_defer(
+            group,
+            json_pack("{s:I, s:o}", "count", (json_int_t)count, "warnings", list_warnings(group)),
+            response);
     }
     selection_free(&selection);
 }

@@ -511,10 +511,18 @@ static bool is_flushed_to(struct segments *s, uint64_t position)
     return is_flushed;
 }
 
+enum atomic_file_state segments_flush_to(struct segments *s, uint64_t position)
+{
+    if (!is_flushed_to(s, position) && segments_hurry(s, false)) {
+        return ATOMIC_FILE_WRITING;
+    }
+    return is_flushed_to(s, position) ? ATOMIC_FILE_WRITTEN : ATOMIC_FILE_FAILED;
+}
+
 static void wait_at_barrier(void *segments)
 {
     const uint64_t end = segments_extent(segments).end;
-    while (!is_flushed_to(segments, end) && segments_hurry(segments, false)) {
+    while (segments_flush_to(segments, end) == ATOMIC_FILE_WRITING) {
         poll(NULL, 0, BARRIER_POLL_MS);
     }
 }

@@ -40,6 +40,9 @@ void segments_append(struct segments *segments, const struct journal_line *line,
 // `retries`: an earlier failure does not count.
 bool segments_hurry(struct segments *segments, bool retries);
 
+// Makes the thread flush the lines before the position, and returns how far that has come.
+enum atomic_file_state segments_flush_to(struct segments *segments, uint64_t position);
+
 // Returns a barrier that waits until the present lines are flushed, or that has failed.
 struct atomic_file_barrier segments_barrier(struct segments *segments);
 

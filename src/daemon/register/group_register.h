@@ -64,6 +64,8 @@ struct group_register {
         bool is_from_copy; // the files may be a backup, and this agent has not caught up yet
     } hearing;
 
+    uint64_t forgotten_end; // the journal's end after the last `actorctl forget`; 0: none
+
     struct mute_exchange mutes;
     struct mute_file mute_file;
     struct mute_log mute_log;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "mute_commands.h"
 
+#include "daemon/journal/segments.h"
 #include "group_register.h"
 #include "register_query.h"
 
@@ -34,4 +35,26 @@ size_t mutes_end(struct agent_group *group, const char *const *names, size_t cou
 const struct mute_table *mutes_of(const struct agent_group *group)
 {
     return &group->names->mutes.table;
+}
+
+enum stored_record_state register_commands_state(const struct agent_group *group)
+{
+    const struct group_register *self = group->names;
+    const enum stored_record_state mutes = stored_record_state(&self->mute_file.record);
+    if (mutes == STORED_RECORD_NO_DIRECTORY) {
+        return mutes;
+    }
+    if (self->mute_file.version != self->mutes.table.version) {
+        return STORED_RECORD_WRITING;
+    }
+
+    switch (segments_flush_to(journal_segments(group->journal), self->forgotten_end)) {
+    case ATOMIC_FILE_WRITING:
+        return STORED_RECORD_WRITING;
+    case ATOMIC_FILE_FAILED:
+        return STORED_RECORD_FAILED;
+    case ATOMIC_FILE_WRITTEN:
+        break;
+    }
+    return mutes;
 }

@@ -130,10 +130,14 @@ enum forget_result register_forget(struct agent_group *group, const char *name)
     }
     if (is_station) {
         station_driver_forget(self, station);
+        register_store_add_lines(&self->station_store, station, register_now().ns);
     }
     if (is_offline(member)) {
         member_driver_forget(self, name);
+        register_store_add_lines(&self->member_store, member, register_now().ns);
     }
+    self->forgotten_end = journal_end(group->journal);
+    CALL_MODULES(group->agent, journal_grown, group);
     // A device that takes the name later is not under planned work.
     mutes_end(group, &name, 1);
     return FORGET_DONE;

@@ -213,10 +213,10 @@ void register_store_drop(struct register_store *store, struct register_entry *en
     *slot = (struct store_slot){0};
 }
 
-// Adds what the journal lacks of an entry. A change precedes its row, so that a crash between the
-// two repeats the event instead of losing it.
-static void add_lines(struct register_store *store, const struct register_entry *entry,
-                      int64_t now_ns)
+// A change precedes its row, so that a crash between the two repeats the event instead of losing
+// it.
+void register_store_add_lines(struct register_store *store, const struct register_entry *entry,
+                              int64_t now_ns)
 {
     struct store_slot *slot = slot_of(store, entry);
     add_held(store, slot, now_ns);
@@ -252,7 +252,7 @@ static bool review(struct register_store *store, const struct register_entry *en
     if (slot->is_deferred) {
         store->has_deferred = true;
     } else {
-        add_lines(store, entry, now_ns);
+        register_store_add_lines(store, entry, now_ns);
     }
     return true;
 }
@@ -439,7 +439,7 @@ void register_store_stop(struct register_store *store, int64_t now_ns)
         return;
     }
     FOR_ENTRIES (entry, store->names) {
-        add_lines(store, entry, now_ns);
+        register_store_add_lines(store, entry, now_ns);
     }
     if (snapshot->file == NULL) {
         return;

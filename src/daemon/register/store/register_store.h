@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The memory of a register, and its copy in $STATE_DIRECTORY: a snapshot of all rows, and the later
+// The memory of a register, and its copy on disk: a snapshot of all rows, and the later
 // lines of the group's journal. register_store.c writes them, and register_load.c reads them.
 #ifndef DAEMON_REGISTER_STORE_REGISTER_STORE_H
 #define DAEMON_REGISTER_STORE_REGISTER_STORE_H
@@ -75,6 +75,10 @@ bool register_store_load(struct register_store *store, struct journal *journal,
 // outcome of its changes is added, and later.
 void register_store_add_change(struct register_store *store, const struct register_entry *entry,
                                const struct journal_change *change);
+
+// Adds what the journal lacks of the entry at once, even if the name is over its budget.
+void register_store_add_lines(struct register_store *store, const struct register_entry *entry,
+                              int64_t now_ns);
 
 // Call this from drop() of struct register_ops.
 void register_store_drop(struct register_store *store, struct register_entry *entry);
