@@ -30,6 +30,8 @@ TOGETHER_S = 16.0  # how long the three may need until all know each other
 BACK_S = 10.0  # when an agent that was ended comes back to the page
 TAKEOVER_S = 12.0  # how long the demo waits for a failover
 
+os.environ["STATE_DIRECTORY"] = ""  # or the agents would store their state in the user's home
+
 
 class Failed(Exception):
     """The demo cannot go on; its text says why."""

@@ -11,6 +11,7 @@
 #include "daemon/agent/actions.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
+#include "daemon/base/state_directory.h"
 #include "daemon/groups.h"
 #include "daemon/http/server.h"
 #include "daemon/http/stream.h"
@@ -202,6 +203,7 @@ static void start_agent(void)
     setenv("STATE_DIRECTORY", directory, 1);
     setenv("XDG_RUNTIME_DIR", directory, 1);
     log_open();
+    state_directory_open(NULL, NULL);
     read_settings();
 
     agent = (struct agent){.settings = &settings,

@@ -21,6 +21,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 ACTORD = ROOT / os.environ.get("BUILD", "build") / "actord"
 LOG = os.environ.get("LOG", "info")
 
+os.environ["STATE_DIRECTORY"] = ""  # or agents would store their state in the user's home
+
 
 class Process:
     """Something that runs, and how it is made to run differently."""

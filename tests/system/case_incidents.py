@@ -256,13 +256,19 @@ def history_of_a_strict_group(world: World) -> None:
     await_entry(world, old, id=seen["id"], cause="lease-lost")
 
 
-def fail_over_under(world: World, *under: str) -> Node:
+def fail_over_under(world: World, *under: str, expected: tuple[str, ...] = ()) -> Node:
     server = server_of(world)
     old, new = pair(world, f"--on=incident={server.url}", under=under)
     for node in (old, new):
         Runner(world, node, "--", "sh", "-c", f"touch {world.dir}/{node.name}.runs; exec sleep 600")
     world.wait("command", 5, (world.dir / f"{old.name}.runs").exists)
-    world.wait("standby", 20, lambda: ctl(old, "check").returncode == 0)
+
+    def is_ready() -> bool:
+        if not expected:
+            return ctl(old, "check").returncode == 0
+        return {cause["code"] for cause in ask(old, "status")["groups"][0]["verdict"]["causes"]} == set(expected)
+
+    world.wait("standby", 20, is_ready)
     killed = old.kill()
     took = world.await_event("steady", 10, after=killed, node=new)["mono"] - killed
     world.note(f"failover in {took:.2f} s")
@@ -279,7 +285,7 @@ def history_on_a_full_disk(world: World) -> None:
     if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode != 0:
         raise Skip("no mount namespace")
     fill = 'd=$STATE_DIRECTORY; mount -t tmpfs -o size=4k none "$d" && echo >"$d/full" && exec "$@"'
-    node = fail_over_under(world, *unshare, "sh", "-c", fill, "-")
+    node = fail_over_under(world, *unshare, "sh", "-c", fill, "-", expected=("state-unwritable",))
     check(node.said("history cannot be written: No space"), "the full disk is not reported")
 
 

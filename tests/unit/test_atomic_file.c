@@ -69,7 +69,7 @@ TEST(the_newest_text_is_written)
     ck_assert_int_eq(wait_until_done(writer), ATOMIC_FILE_WRITTEN);
     ck_assert_str_eq(read_file(), "text 999");
     ck_assert_int_eq(stat(path, &status), 0);
-    ck_assert_uint_eq(status.st_mode & 07777, 0644);
+    ck_assert_uint_eq(status.st_mode & 07777, 0640);
 }
 
 TEST(replaced_file_keeps_its_mode_and_leaves_no_temporary_file)

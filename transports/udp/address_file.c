@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { LINES_MAX = 1024, LINE_BYTES = 320 };
@@ -93,6 +94,7 @@ static int replace(const char *path, const char *text)
     if (stream == NULL) {
         return errno;
     }
+    fchmod(fileno(stream), 0640); // a file system without modes may refuse this
     bool is_done = fputs(text, stream) >= 0 && fflush(stream) == 0 && fsync(fileno(stream)) == 0 &&
                    rename(temporary, path) == 0;
     int error = is_done ? 0 : errno;

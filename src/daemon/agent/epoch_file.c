@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Stores the highest leader epoch (fencing token) of each group in $STATE_DIRECTORY, so that epochs
-// keep growing even if all nodes restart with a wrong clock.
+// Stores the highest leader epoch (fencing token) of each group on disk, so that epochs keep
+// growing even if all nodes restart with a wrong clock.
 #include "epoch_file.h"
 
 #include "agent.h"

@@ -42,7 +42,7 @@ enum participation maintenance_load(const struct agent *agent, const char *group
 // Returns 0 or an errno.
 static int write_marker(const char *path, const char *text)
 {
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NONBLOCK | O_CLOEXEC, 0644);
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NONBLOCK | O_CLOEXEC, STATE_FILE_MODE);
     int error = fd < 0 || write(fd, text, strlen(text)) < 0 ? errno : 0;
     if (fd >= 0) {
         close(fd);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Stores `actorctl disable` in $STATE_DIRECTORY, so that a node under maintenance stays disabled
+// Stores `actorctl disable` on disk, so that a node under maintenance stays disabled
 // when its agent restarts. Without that directory nothing is stored.
 #ifndef DAEMON_AGENT_MAINTENANCE_H
 #define DAEMON_AGENT_MAINTENANCE_H

@@ -258,7 +258,7 @@ extern const struct module monitor_module;         // keeps each group's verdict
 extern const struct module service_monitor_module; // the service's part of the verdict
 extern const struct module changed_files_module;   // checks files for the next start
 extern const struct module certificates_module;    // checks TLS for the next connection
-extern const struct module state_watch_module;     // checks a service's state directory
+extern const struct module state_watch_module;     // checks the state directory
 extern const struct module verdict_topic_module;   // the verdict as a retained MQTT topic
 extern const struct module incidents_module;       // the history, and notifications
 extern const struct module api_module;             // the local API

@@ -3,6 +3,7 @@
 
 #include "daemon/base/atomic_file.h"
 #include "daemon/base/log.h"
+#include "daemon/base/state_directory.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,12 +16,13 @@
 bool stored_record_path(const struct agent *agent, const char *group, const char *kind,
                         char path[PATH_MAX])
 {
-    const char *directories = getenv("STATE_DIRECTORY"); // systemd separates several by colons
-    if (directories == NULL || directories[0] == '\0') {
+    const bool is_epoch = strcmp(kind, "epoch") == 0;
+    const char *directory = is_epoch ? state_directory_of_epochs() : state_directory();
+    if (directory == NULL) {
         return false;
     }
-    return snprintf(path, PATH_MAX, "%.*s/%s+%s.%s", (int)strcspn(directories, ":"), directories,
-                    group, actor_link_name(agent->link), kind) < PATH_MAX;
+    return snprintf(path, PATH_MAX, "%s/%s+%s.%s", directory, group, actor_link_name(agent->link),
+                    kind) < PATH_MAX;
 }
 
 // The next write would destroy a file that an operator or a later release may be able to read.

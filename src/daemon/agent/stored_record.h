@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Small JSON files in $STATE_DIRECTORY, one for each group, node and kind:
+// Small JSON files in the state directory, one for each group, node and kind:
 // {"format": VERSION, "record": VALUE}. A thread writes and flushes them, so a full or hanging disk
 // never delays the loop.
 #ifndef DAEMON_AGENT_STORED_RECORD_H

@@ -17,7 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { MODE = 0644 }; // permissions of a new file, which other programs must be able to read
+enum { MODE = 0644 }; // permissions of a new shared file, which other programs must be able to read
 enum { SHARED_MAX_BYTES = 32 << 20 };
 
 #define STALL_NS (2 * NS_PER_S)
@@ -31,6 +31,7 @@ struct atomic_file {
     // The barrier of `text`:
     struct atomic_file_barrier barrier;
     atomic_file_merge_fn *merge; // NULL: the text is the whole file
+    mode_t mode_mask;            // the permissions that the file may have
     bool is_abandoned;           // atomic_file_free() was called; the thread frees the object
     struct log_failure failure;  // owned by the thread while it runs
     char *temp_path;             // path of the temporary file
@@ -44,11 +45,11 @@ static struct atomic_file *files;
 // --- Writing -------------------------------------------------------------------------------------
 
 // An existing file keeps its mode and, as far as this user may set them, its owner and group.
-static bool copy_permissions(int fd, const char *path, bool must_keep_owner)
+static bool copy_permissions(int fd, const struct atomic_file *file, bool must_keep_owner)
 {
     struct stat before, current;
-    if (stat(path, &before) != 0) {
-        return fchmod(fd, MODE) == 0;
+    if (stat(file->path, &before) != 0) {
+        return fchmod(fd, MODE & file->mode_mask) == 0;
     }
     // The service's system call filter may forbid fchown(), so it is called only where needed.
     bool has_owner = (fstat(fd, &current) == 0 && current.st_uid == before.st_uid &&
@@ -58,7 +59,7 @@ static bool copy_permissions(int fd, const char *path, bool must_keep_owner)
         errno = EPERM;
         return false;
     }
-    return fchmod(fd, before.st_mode & 07777) == 0;
+    return fchmod(fd, before.st_mode & file->mode_mask) == 0;
 }
 
 // Whether the path is a regular file or does not exist. A device or a symbolic link must not be
@@ -88,8 +89,8 @@ static int replace(const struct atomic_file *file, const char *text, bool must_k
     if (fd < 0) {
         return errno;
     }
-    bool is_written = dprintf(fd, "%s", text) >= 0 &&
-                      copy_permissions(fd, file->path, must_keep_owner) && fdatasync(fd) == 0;
+    bool is_written = dprintf(fd, "%s", text) >= 0 && copy_permissions(fd, file, must_keep_owner) &&
+                      fdatasync(fd) == 0;
     int error = is_written ? 0 : errno;
     if (close(fd) != 0 && error == 0) {
         error = errno;
@@ -252,7 +253,8 @@ static struct atomic_file *new_file(const char *path)
 // Reuses an object for the same path that atomic_file_free() has released but whose thread is still
 // writing, as happens when a group is rejoined. Two writer threads would overwrite each other's
 // output.
-struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_fn *merge)
+static struct atomic_file *open_file(const char *path, atomic_file_merge_fn *merge,
+                                     mode_t mode_mask)
 {
     pthread_mutex_lock(&lock);
     struct atomic_file *file = files;
@@ -264,6 +266,7 @@ struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_f
         file = new_file(path);
         if (file != NULL) {
             file->merge = merge;
+            file->mode_mask = mode_mask;
             file->next = files;
             files = file;
         }
@@ -276,7 +279,12 @@ struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_f
 
 struct atomic_file *atomic_file_new(const char *path)
 {
-    return atomic_file_new_shared(path, NULL);
+    return open_file(path, NULL, STATE_FILE_MODE);
+}
+
+struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_fn *merge)
+{
+    return open_file(path, merge, 07777);
 }
 
 void atomic_file_write(struct atomic_file *file, char *text)

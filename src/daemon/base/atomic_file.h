@@ -9,7 +9,10 @@
 
 struct atomic_file;
 
-// Returns NULL if out of memory.
+enum { STATE_FILE_MODE = 0640 }; // the API shows the state only to the agent's user and group
+
+// For a file of the agent's own state, whose mode is at most STATE_FILE_MODE. Returns NULL if out
+// of memory.
 struct atomic_file *atomic_file_new(const char *path);
 
 // Merges `text` from atomic_file_write() into `old`, the current content of a file that other
@@ -17,9 +20,9 @@ struct atomic_file *atomic_file_new(const char *path);
 // memory.
 typedef char *atomic_file_merge_fn(const char *old, const char *text);
 
-// Like atomic_file_new(), for a shared file. The file is overwritten in place if a replacement is
-// impossible or would lose the owner: a bind mount, a hard link, a file of another user, or a
-// directory that is not writable.
+// Like atomic_file_new(), for a file that other programs read. With `merge`, the file is
+// overwritten in place if a replacement is impossible or would lose the owner: a bind mount, a hard
+// link, a file of another user, or a directory that is not writable.
 struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_fn *merge);
 
 // Takes ownership of `text`, which comes from malloc(). A pending older text is discarded.

@@ -35,7 +35,8 @@ static struct path path_of(const char *directory, uint64_t start)
 
 static int open_file(const char *directory, uint64_t start, int flags)
 {
-    return open(path_of(directory, start).text, flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
+    return open(path_of(directory, start).text, flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC,
+                STATE_FILE_MODE);
 }
 
 static int make_directory(const char *directory)

@@ -34,7 +34,6 @@ const struct module *const all_modules[] = {
     &orders_module,
     &service_api_module,
     &service_monitor_module,
-    &state_watch_module,
 #endif
 #ifndef WITHOUT_STRICT
     &strict_api_module,
@@ -48,6 +47,7 @@ const struct module *const all_modules[] = {
     &reaper_module,
     &changed_files_module,
     &certificates_module,
+    &state_watch_module,
     &monitor_module,
     &verdict_topic_module,
 #ifndef WITHOUT_SERVICE

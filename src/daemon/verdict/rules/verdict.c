@@ -143,7 +143,7 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
          "on that host, correct what `actord --check` reports, and run `actorctl reload`"},
     [CAUSE_STATE_UNWRITABLE] =
         {"state-unwritable", LEVEL_DEGRADED, false,
-         "repair that disk or make room on it; until then, a reboot loses orders and `disable`"},
+         "repair that disk or make room on it; until then, a restart loses the latest changes"},
     [CAUSE_TLS_FAILING] =
         {"tls-failing", LEVEL_DEGRADED, false,
          "correct the certificate or key before any restart, and run `actorctl reload`"},

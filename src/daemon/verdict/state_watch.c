@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// The cause `state-unwritable`. A host with a service stores orders, `disable` and failed starts,
-// so its state directory must work before any of them happens. The test spares an SD card by not
-// writing.
+// The cause `state-unwritable`. The state directory must work before a mute, an order or `disable`
+// needs it. The test spares an SD card by not writing.
 #include "base/os/background.h"
 #include "base/os/clock.h"
 #include "base/util/time_units.h"
 #include "daemon/agent/module.h"
+#include "daemon/base/state_directory.h"
 #include "daemon/verdict/rules/verdict.h"
 
 #include <errno.h>
@@ -20,7 +20,6 @@
 #define HUNG_NS (30 * NS_PER_S)
 
 struct state_watch {
-    char *directory;
     struct background *job;
     int64_t started_ns;
     int error; // of the last test
@@ -65,7 +64,7 @@ static void begin_test(struct state_watch *watch, struct uv_loop_s *loop)
     struct test *test = calloc(1, sizeof *test);
     if (test != NULL) {
         test->watch = watch;
-        snprintf(test->path, sizeof test->path, "%s/", watch->directory); // it must be a directory
+        snprintf(test->path, sizeof test->path, "%s/", state_directory()); // it must be a directory
         watch->started_ns = clock_boottime_ns();
         watch->job = background_start(loop, &ops, test);
     }
@@ -74,9 +73,6 @@ static void begin_test(struct state_watch *watch, struct uv_loop_s *loop)
 static void add_causes(void *self, const struct agent_group *group, struct causes *causes)
 {
     struct state_watch *watch = self;
-    if (!group->retains_lease && !group->settings->declares_shards) {
-        return;
-    }
     int64_t age_ns = clock_boottime_ns() - watch->started_ns;
     if (watch->job == NULL && age_ns >= TEST_NS) {
         begin_test(watch, actor_link_loop(group->agent->link));
@@ -85,7 +81,7 @@ static void add_causes(void *self, const struct agent_group *group, struct cause
     }
     if (watch->error != 0) {
         causes_add(causes, CAUSE_STATE_UNWRITABLE,
-                   "this host cannot write its state directory %s: %s", watch->directory,
+                   "this host cannot write its state directory %s: %s", state_directory(),
                    strerror(watch->error));
     }
 }
@@ -93,24 +89,18 @@ static void add_causes(void *self, const struct agent_group *group, struct cause
 // An agent without a state directory is meant to store nothing.
 static enum status open_watch(struct agent *agent, void **self)
 {
-    const char *directories = getenv("STATE_DIRECTORY");
     (void)agent;
-    if (directories == NULL || directories[0] == '\0') {
+    if (state_directory() == NULL) {
         return STATUS_OK;
     }
-    struct state_watch *watch = *self = calloc(1, sizeof *watch);
-    if (watch == NULL) {
-        return STATUS_ERROR;
-    }
-    watch->directory = strndup(directories, strcspn(directories, ":"));
-    return watch->directory != NULL ? STATUS_OK : STATUS_ERROR;
+    *self = calloc(1, sizeof(struct state_watch));
+    return *self != NULL ? STATUS_OK : STATUS_ERROR;
 }
 
 static void stop(void *self)
 {
     struct state_watch *watch = self;
     background_cancel(watch->job);
-    free(watch->directory);
 }
 
 const struct module state_watch_module = {

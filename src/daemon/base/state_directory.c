@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: MIT
+#include "state_directory.h"
+
+#include "atomic_file.h"
+#include "base/util/hash.h"
+#include "log.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static char state[PATH_MAX], epochs[PATH_MAX]; // "": none
+
+// --- The default ---------------------------------------------------------------------------------
+
+// Under sudo, the home may be another user's, who could not use or delete the files.
+static bool is_own_directory(const char *path)
+{
+    struct stat status;
+    if (stat(path, &status) != 0 || !S_ISDIR(status.st_mode)) {
+        return false;
+    }
+    return status.st_uid == geteuid() && access(path, W_OK | X_OK) == 0;
+}
+
+// Appends `name` to the path, and creates that directory. Returns whether it is usable.
+static bool enter(char path[PATH_MAX], const char *name)
+{
+    const size_t len = strlen(path);
+    if ((size_t)snprintf(path + len, PATH_MAX - len, "/%s", name) >= PATH_MAX - len) {
+        return false;
+    }
+    mkdir(path, S_IRWXU);
+    return is_own_directory(path);
+}
+
+static bool read_absolute_path(const char *variable, char path[PATH_MAX])
+{
+    const char *value = getenv(variable);
+    return value != NULL && value[0] == '/' && snprintf(path, PATH_MAX, "%s", value) < PATH_MAX;
+}
+
+static bool find_base(char path[PATH_MAX])
+{
+    if (read_absolute_path("XDG_STATE_HOME", path)) {
+        return is_own_directory(path);
+    }
+    if (!read_absolute_path("HOME", path) || !is_own_directory(path)) {
+        return false;
+    }
+    return enter(path, ".local") && enter(path, "state");
+}
+
+// Groups of one name on two brokers are unrelated. The URL's login and options do not count, so the
+// state outlasts a new password, certificate or peer.
+static void name_link(char name[NAME_MAX], const char *url, const char *prefix)
+{
+    const int scheme_len = (int)strcspn(url, ":");
+    const char *host = url + scheme_len + strspn(url + scheme_len, ":/");
+    const char *at = memrchr(host, '@', strcspn(host, "/?"));
+    if (at != NULL) {
+        host = at + 1;
+    }
+
+    char link[PATH_MAX];
+    snprintf(link, sizeof link, "%.*s-%.*s-%s", scheme_len, url, (int)strcspn(host, "?"), host,
+             prefix);
+    snprintf(name, NAME_MAX, "%.48s-%08" PRIx32, link, fnv1a32_text(link));
+    for (char *c = name; *c != '\0'; c++) {
+        if (!isalnum((unsigned char)*c) && *c != '.') {
+            *c = '-';
+        }
+    }
+}
+
+// An epoch fences a resource outside the group, so it must also grow on another transport.
+static bool create_default(const char *transport, const char *prefix)
+{
+    char name[NAME_MAX];
+    if (!find_base(state) || !enter(state, "actord")) {
+        return false;
+    }
+    memcpy(epochs, state, sizeof epochs);
+    name_link(name, transport != NULL ? transport : "local:", prefix != NULL ? prefix : "actor");
+    return enter(state, name) && enter(epochs, "epochs");
+}
+
+// --- The modes of old files ----------------------------------------------------------------------
+
+// The directory may also hold exports, and the files of hooks and commands.
+static bool is_state_file(const char *name)
+{
+    static const char *const patterns[] = {"*+*.addresses*", "*+*.alerts*",   "*+*.disabled",
+                                           "*+*.epoch",      "*+*.expected*", "*+*.failure*",
+                                           "*+*.history*",   "*+*.mutes*",    "*+*.orders*",
+                                           "*+*.register*",  "*+*.stations*"};
+    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
+        if (fnmatch(patterns[i], name, 0) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void restrict_mode(int directory, const char *name)
+{
+    struct stat status;
+    if (fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(status.st_mode)) {
+        return;
+    }
+    if ((status.st_mode & 0777 & ~(mode_t)STATE_FILE_MODE) != 0) {
+        fchmodat(directory, name, status.st_mode & STATE_FILE_MODE, 0);
+    }
+}
+
+static void restrict_journal(int parent, const char *name)
+{
+    const int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    DIR *directory = fd >= 0 ? fdopendir(fd) : NULL;
+    if (directory == NULL) {
+        if (fd >= 0) {
+            close(fd);
+        }
+        return;
+    }
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+        restrict_mode(fd, entry->d_name);
+    }
+    closedir(directory);
+}
+
+// This includes the files of former groups and names, which no write would replace.
+static void restrict_files(const char *path)
+{
+    DIR *directory = opendir(path);
+    if (directory == NULL) {
+        return;
+    }
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+        if (is_state_file(entry->d_name)) {
+            restrict_mode(dirfd(directory), entry->d_name);
+        }
+        if (fnmatch("*+*.journal*", entry->d_name, 0) == 0) {
+            restrict_journal(dirfd(directory), entry->d_name);
+        }
+    }
+    closedir(directory);
+}
+
+// --- Interface -----------------------------------------------------------------------------------
+
+void state_directory_open(const char *transport, const char *prefix)
+{
+    const char *given = getenv("STATE_DIRECTORY"); // systemd separates several by colons
+    if (given != NULL) {
+        snprintf(state, sizeof state, "%.*s", (int)strcspn(given, ":"), given);
+        memcpy(epochs, state, sizeof epochs);
+        restrict_files(state);
+    } else if (create_default(transport, prefix)) {
+        log_printf(ACTOR_LOG_INFO, "the state directory is %s", state);
+    } else {
+        state[0] = epochs[0] = '\0';
+    }
+}
+
+const char *state_directory(void)
+{
+    return state[0] != '\0' ? state : NULL;
+}
+
+const char *state_directory_of_epochs(void)
+{
+    return epochs[0] != '\0' ? epochs : NULL;
+}
