@@ -10,7 +10,7 @@ from upgrading import check_upgraded
 
 # The previous release accepts both. The second comes from the unit's variables, and from no file of the agent.
 WITHOUT_TRANSPORT = 'group web { service { exec = { "/bin/sleep", "600" } } }'
-WITHOUT_TLS = "-c /dev/null -n other -t mqtt://user:secret@127.0.0.1 --ca /etc/actord/ca.pem"
+WITHOUT_TLS = "-c /etc/actord/empty.conf -n other -t mqtt://user:secret@127.0.0.1 --ca /etc/actord/ca.pem"
 REFUSED = "actord.service actord@other.service"
 
 
@@ -41,6 +41,7 @@ def refused_upgrade(pair: Pair) -> None:
     """it leaves the agents running whose configuration is now refused, and prints the causes and the remedy"""
     guest = pair.guests[1]
     install_previous(guest, WITHOUT_TRANSPORT)
+    guest.write("/etc/actord/empty.conf", "")
     guest.write("/etc/default/actord", f"ACTORD_OPTS={WITHOUT_TLS}")
     guest.run("systemctl start actord@other")
     wait("the service", 60, lambda: guest.succeeds("pgrep -fx '/bin/sleep 600'"))
