@@ -6,7 +6,10 @@
 //   8        the sender's incarnation, big-endian
 //   1 + n    prefix length and prefix
 //   1 + n    group name length and group name
-//   the rest the packet; with an empty group name: nothing (a keepalive) or one byte (a goodbye)
+//   the rest the packet
+//
+// With an empty group name, a unicast datagram is a keepalive, or with one more byte a goodbye. A
+// multicast datagram is then a probe (search.h), and the rest is the name of the group.
 //
 // The header lets several groups share an address. It also lets a node skip its own datagrams,
 // which the kernel loops back for other agents on the same host.
@@ -57,6 +60,12 @@ struct datagram {
     size_t prefix_len, group_len, packet_len;
     uint64_t incarnation;
 };
+
+struct actor_transport;
+
+// Whether the datagram is from another node of a group that `transport` has joined.
+typedef bool datagram_filter_fn(const struct actor_transport *transport,
+                                const struct datagram *datagram);
 
 // The prefix and the group name must not exceed NAME_BYTES.
 void datagram_write_header(struct datagram_header *header, uint64_t incarnation, const char *prefix,

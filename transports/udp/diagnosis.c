@@ -103,7 +103,7 @@ void diagnose_echo(struct diagnosis *diagnosis, int fd, uint32_t sent,
 }
 
 void diagnose_interface(struct diagnosis *diagnosis, const struct udp_endpoint *endpoint,
-                        const struct udp_interface *interface, diagnosis_filter_fn *is_wanted,
+                        const struct udp_interface *interface, datagram_filter_fn *is_wanted,
                         const struct actor_transport *transport, const struct findings *findings)
 {
     int64_t now_ns = findings->now_ns;

@@ -48,12 +48,8 @@ void diagnose_peers(const struct diagnosis *diagnosis, const struct unicast *uni
 void diagnose_echo(struct diagnosis *diagnosis, int fd, uint32_t sent,
                    const struct udp_interface *interface, const struct findings *findings);
 
-// Whether the datagram is from another node of a group that `transport` has joined.
-typedef bool diagnosis_filter_fn(const struct actor_transport *transport,
-                                 const struct datagram *datagram);
-
 void diagnose_interface(struct diagnosis *diagnosis, const struct udp_endpoint *endpoint,
-                        const struct udp_interface *interface, diagnosis_filter_fn *is_wanted,
+                        const struct udp_interface *interface, datagram_filter_fn *is_wanted,
                         const struct actor_transport *transport, const struct findings *findings);
 
 #endif

@@ -235,8 +235,37 @@ bool udp_find_interface(const struct udp_endpoint *endpoint, struct udp_interfac
     return found;
 }
 
-bool udp_is_neighbour(const struct udp_interface *interface, const union udp_address *from)
+void udp_list_others(const struct udp_endpoint *endpoint, const struct udp_interface *used,
+                     struct udp_indexes *others)
 {
+    const unsigned needed = IFF_UP | IFF_RUNNING | IFF_MULTICAST;
+    struct ifaddrs *all;
+    others->count = 0;
+    if (getifaddrs(&all) != 0) {
+        return;
+    }
+
+    for (const struct ifaddrs *link = all; link != NULL && others->count < UDP_INDEXES_MAX;
+         link = link->ifa_next) {
+        if (!is_family(link, AF_PACKET) || (link->ifa_flags & (needed | IFF_LOOPBACK)) != needed) {
+            continue;
+        }
+        unsigned index = (unsigned)((const struct sockaddr_ll *)link->ifa_addr)->sll_ifindex;
+        if (index != used->index &&
+            find_entry(all, link->ifa_name, endpoint->address.any.sa_family) != NULL) {
+            others->items[others->count++] = index;
+        }
+    }
+    freeifaddrs(all);
+}
+
+bool udp_is_within_ttl(const struct udp_endpoint *endpoint, const struct udp_interface *interface,
+                       const union udp_address *from)
+{
+    if (endpoint->ttl > 1) {
+        return true;
+    }
+
     size_t len;
     const unsigned char *bytes = udp_ip_bytes(&from->any, &len);
     for (size_t i = 0; bytes != NULL && i < interface->network_count; i++) {
@@ -311,24 +340,56 @@ int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interf
     return -1;
 }
 
-int udp_open_scout(const struct udp_endpoint *endpoint, const struct udp_interface *used)
+// Opens a socket that has joined on no interface yet. Returns -1 on failure.
+static int open_unjoined(const struct udp_endpoint *endpoint)
 {
     int fd = socket(endpoint->address.any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return -1;
     }
-    bool is_bound =
-        set_up_socket(fd, endpoint) && bind(fd, &endpoint->address.any, address_len(endpoint)) == 0;
-    struct if_nameindex *all = is_bound ? if_nameindex() : NULL;
-    if (all == NULL) {
+    if (!set_up_socket(fd, endpoint) ||
+        bind(fd, &endpoint->address.any, address_len(endpoint)) != 0) {
         close(fd);
         return -1;
     }
-    for (const struct if_nameindex *item = all; item->if_index != 0; item++) {
+    return fd;
+}
+
+int udp_open_scout(const struct udp_endpoint *endpoint, const struct udp_interface *used)
+{
+    struct if_nameindex *all = if_nameindex();
+    if (all == NULL) {
+        return -1;
+    }
+    int fd = open_unjoined(endpoint);
+    for (const struct if_nameindex *item = all; fd >= 0 && item->if_index != 0; item++) {
         if (item->if_index != used->index) {
             join(fd, endpoint, item->if_index);
         }
     }
     if_freenameindex(all);
     return fd;
+}
+
+int udp_open_searcher(const struct udp_endpoint *endpoint, const struct udp_indexes *interfaces)
+{
+    const struct udp_option v4 = {IPPROTO_IP, IP_MULTICAST_LOOP, 0};
+    const struct udp_option v6 = {IPPROTO_IPV6, IPV6_MULTICAST_LOOP, 0};
+    int fd = open_unjoined(endpoint);
+    if (fd < 0) {
+        return -1;
+    }
+    udp_set_options(fd, is_ipv6(endpoint) ? &v6 : &v4, 1);
+    for (size_t i = 0; i < interfaces->count; i++) {
+        join(fd, endpoint, interfaces->items[i]);
+    }
+    return fd;
+}
+
+bool udp_send_on(int fd, const struct udp_endpoint *endpoint, unsigned index, struct iovec parts[2])
+{
+    union udp_address to = endpoint->address;
+    const struct msghdr message = {
+        .msg_name = &to, .msg_namelen = sizeof to, .msg_iov = parts, .msg_iovlen = 2};
+    return send_from(fd, endpoint, index) && sendmsg(fd, &message, MSG_DONTWAIT) >= 0;
 }

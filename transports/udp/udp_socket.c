@@ -31,6 +31,22 @@ bool udp_is_same_ip(const struct sockaddr *one, const struct sockaddr *other)
            memcmp(bytes, other_bytes, len) == 0;
 }
 
+// The source address of a route is its destination only if that is local. Connecting sends nothing.
+bool udp_is_own(const union udp_address *address)
+{
+    union udp_address source = {0};
+    socklen_t len = sizeof source;
+    int fd = socket(address->any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        return false;
+    }
+    bool is_own = connect(fd, &address->any, udp_address_len(address)) == 0 &&
+                  getsockname(fd, &source.any, &len) == 0 &&
+                  udp_is_same_ip(&source.any, &address->any);
+    close(fd);
+    return is_own;
+}
+
 bool udp_set_options(int fd, const struct udp_option *options, size_t count)
 {
     for (size_t i = 0; i < count; i++) {

@@ -54,6 +54,9 @@ const unsigned char *udp_ip_bytes(const struct sockaddr *address, size_t *len);
 // Compares two IP addresses without their ports. False if either is not an IP address.
 bool udp_is_same_ip(const struct sockaddr *one, const struct sockaddr *other);
 
+// Whether the IP address is one of this host's.
+bool udp_is_own(const union udp_address *address);
+
 // Sets the socket options in order. Stops at the first failure and returns false, with errno set.
 bool udp_set_options(int fd, const struct udp_option *options, size_t count);
 
