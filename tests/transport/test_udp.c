@@ -608,6 +608,161 @@ TEST(link_without_iface_option_follows_the_routing_table, .loops = 2)
     host_stop(&hosts[1]);
 }
 
+// --- The search for the group, without the option `iface`
+// ------------------------------------------
+//
+// The far host's sockets use eth0.
+
+enum { SEARCH_MS = 3000 }; // a node that moves has done so by then
+
+static void route_by(const char *address, const char *iface)
+{
+    char line[128];
+    snprintf(line, sizeof line,
+             address == group_v4 ? "ip route replace default dev %s"
+                                 : "ip -6 route replace table local multicast ff05::/16 dev %s",
+             iface);
+    network_run(line);
+}
+
+// A probe has the group "", and its group's name as the packet.
+static void far_say(int fd, const char *address, const char *group, const char *packet)
+{
+    char bytes[DATAGRAM_MAX];
+    far_send(fd, address, bytes, write_datagram(bytes, "actor", group, packet));
+}
+
+static int far_open_on_eth1(void)
+{
+    int fd = network_far_socket(AF_INET);
+    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, "eth1", sizeof "eth1"), 0);
+    return fd;
+}
+
+static int count_datagrams(int fd)
+{
+    char byte;
+    int count = 0;
+    while (recv(fd, &byte, 1, MSG_DONTWAIT) >= 0) {
+        count++;
+    }
+    return count;
+}
+
+TEST(link_moves_to_where_a_member_or_its_probe_is_heard, .loops = 4)
+{
+    const char *address = _i % 2 == 0 ? group_v4 : group_site;
+    bool is_probe = _i >= 2;
+    struct host host;
+    int fd = far_open(_i % 2 == 0 ? AF_INET : AF_INET6);
+    route_by(address, "eth1");
+    start_up(&host, address, NULL);
+
+    far_say(fd, address, is_probe ? "" : "g", is_probe ? "g" : "hello");
+    RUN_UNTIL(host.ups == 2, SEARCH_MS);
+    ck_assert(contains(host.reasons, "moving to eth0"));
+    // The node announces its own address on the route to this one.
+    ck_assert_str_eq(transport_udp.other_end(host.transport),
+                     _i % 2 == 0 ? "10.77.0.2" : "fd77::2");
+    far_say(fd, address, "g", "welcome");
+    RUN_UNTIL(host.messages == 1, AT_ONCE_MS);
+    close(fd);
+    host_stop(&host);
+}
+
+TEST(link_keeps_the_interface_of_a_member_while_that_is_usable)
+{
+    struct host host;
+    int fd = far_open(AF_INET), stranger = far_open_on_eth1();
+    route_by(group_v4, "eth0");
+    start_up(&host, group_v4, NULL);
+
+    far_say(stranger, group_v4, "g", "heard first");
+    hosts_run_for(100);
+    far_say(fd, group_v4, "g", "hello");
+    RUN_UNTIL(host.messages == 1, AT_ONCE_MS);
+    route_by(group_v4, "eth1");
+    far_say(stranger, group_v4, "g", "heard again");
+    hosts_run_for(SEARCH_MS);
+    ck_assert_int_eq(host.downs, 0);
+
+    network_run("ip link set eth0 down");
+    RUN_UNTIL(host.ups == 2, AT_ONCE_MS);
+    far_say(stranger, group_v4, "g", "by the route");
+    RUN_UNTIL(host.messages == 2, AT_ONCE_MS);
+    close(fd);
+    close(stranger);
+    host_stop(&host);
+}
+
+// Nodes on one host hear each other on any interface, so that says nothing about the network.
+TEST(nodes_of_one_host_neither_attract_nor_hold_each_other)
+{
+    struct host hosts[2];
+    int fd = far_open(AF_INET);
+    route_by(group_v4, "eth1");
+    start_up(&hosts[0], group_v4, NULL);
+    start_up(&hosts[1], group_v4, NULL);
+    check_delivered(&hosts[0], &hosts[1], "hello");
+    check_delivered(&hosts[1], &hosts[0], "hello");
+    hosts_run_for(SEARCH_MS);
+    ck_assert_int_eq(hosts[0].downs + hosts[1].downs, 0);
+
+    far_say(fd, group_v4, "g", "hello");
+    RUN_UNTIL(hosts[0].ups == 2 && hosts[1].ups == 2, SEARCH_MS);
+    close(fd);
+    host_stop(&hosts[0]);
+    host_stop(&hosts[1]);
+}
+
+TEST(link_does_not_move_to_another_group_or_subnet)
+{
+    struct host host;
+    int fd = far_open(AF_INET), foreign = open_foreign_socket();
+    route_by(group_v4, "eth1");
+    start_up(&host, group_v4, NULL);
+    far_say(fd, group_v4, "other", "hello");
+    far_say(fd, group_v4, "", "other");
+    send_foreign(foreign, "hello");
+    hosts_run_for(SEARCH_MS);
+    ck_assert_int_eq(host.downs, 0);
+    close(fd);
+    close(foreign);
+    host_stop(&host);
+}
+
+TEST(lone_node_probes_the_other_interfaces_once_it_has_sent, .loops = 2)
+{
+    const char *address = _i == 0 ? group_v4 : group_site;
+    struct host host;
+    int fd = far_listen(address);
+    route_by(address, "eth1");
+    start_up(&host, address, NULL);
+    hosts_run_for(1000);
+    ck_assert_int_eq(count_datagrams(fd), 0);
+
+    host_say(&host, "g", "hello");
+    hosts_run_for(4000);
+    ck_assert_int_eq(count_datagrams(fd), 3); // the fourth comes much later
+    close(fd);
+    host_stop(&host);
+}
+
+TEST(interface_that_comes_up_later_is_searched_too)
+{
+    struct host host;
+    int fd = far_open(AF_INET);
+    network_run("ip address flush dev eth0");
+    route_by(group_v4, "eth1");
+    start_up(&host, group_v4, NULL);
+    network_run("ip address add 10.77.0.1/24 dev eth0");
+    RUN_UNTIL((far_say(fd, group_v4, "g", "hello"), host.messages > 0), AT_ONCE_MS);
+    close(fd);
+    host_stop(&host);
+}
+
+// --- Other faults of the host --------------------------------------------------------------------
+
 TEST(link_is_down_until_another_program_frees_the_port)
 {
     struct sockaddr_in all = {.sin_family = AF_INET, .sin_port = htons(PORT)};
