@@ -245,19 +245,45 @@ TEST(will_gives_up_only_what_the_broker_has_refused, .loops = 2)
     ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_EMPTY);
 }
 
-// During an outage behind a proxy, the attempt that happens to succeed may be one without a will.
-// In the first run, the broker has never accepted a will.
-TEST(will_that_has_worked_is_restored_after_an_outage, .loops = 2)
+static void ignore_until_the_will_is_omitted(void)
 {
-    bool has_worked = _i;
-    if (has_worked) {
-        ck_assert(!mqtt_negotiation_restore_will(&negotiation));
-        accept_promptly();
-    }
     for (int i = 0; negotiation.connect_params.will != MQTT_WILL_NONE; i++) {
         ck_assert_int_lt(i, 10);
         mqtt_negotiation_refused(&negotiation, UNANSWERED);
     }
-    ck_assert_int_eq(mqtt_negotiation_restore_will(&negotiation), has_worked);
-    ck_assert_int_eq(negotiation.connect_params.will != MQTT_WILL_NONE, has_worked);
+}
+
+enum outage { AT_THE_START, AFTER_A_CONNECTION, THEN_UNREACHABLE, THEN_UNAVAILABLE, OUTAGES };
+
+// During an outage behind a proxy, the attempt that happens to succeed may be one without a will.
+TEST(will_is_restored_after_an_outage, .loops = OUTAGES)
+{
+    if (_i == AFTER_A_CONNECTION) {
+        ck_assert(!mqtt_negotiation_restore_will(&negotiation));
+        accept_promptly();
+    }
+    ignore_until_the_will_is_omitted();
+    if (_i == THEN_UNREACHABLE) {
+        mqtt_negotiation_unreachable(&negotiation);
+    } else if (_i == THEN_UNAVAILABLE) {
+        mqtt_negotiation_refused(&negotiation, UNAVAILABLE);
+    }
+    ck_assert(mqtt_negotiation_restore_will(&negotiation));
+    ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_EMPTY);
+}
+
+TEST(will_is_restored_only_once_for_a_broker_that_ignores_it)
+{
+    ignore_until_the_will_is_omitted();
+    ck_assert(mqtt_negotiation_restore_will(&negotiation));
+    ignore_until_the_will_is_omitted();
+    ck_assert(!mqtt_negotiation_restore_will(&negotiation));
+}
+
+TEST(connection_that_wants_no_will_is_not_repeated)
+{
+    mqtt_negotiation_set_plain(&negotiation, false);
+    ignore_until_the_will_is_omitted();
+    mqtt_negotiation_begin(&negotiation, minute_ns);
+    ck_assert(!mqtt_negotiation_restore_will(&negotiation));
 }

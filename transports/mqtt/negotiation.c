@@ -27,6 +27,7 @@ void mqtt_negotiation_init(struct mqtt_negotiation *negotiation, int keepalive_s
                            .retains = true,
                            .qos = 1,
                            .keepalive_s = keepalive_s},
+        .expects_will = true,
         .packet_max = SIZE_MAX,
         .logged_version = MQTT_5,
     };
@@ -172,6 +173,7 @@ static const char *fall_back_after_silence(struct mqtt_negotiation *negotiation)
     if (negotiation->unanswered >= SUSPECT_WILL) {
         connect_params->will =
             connect_params->will == MQTT_WILL_NONE ? MQTT_WILL_EMPTY : MQTT_WILL_NONE;
+        negotiation->suspects_will = true;
     }
     return NULL;
 }
@@ -255,9 +257,10 @@ void mqtt_negotiation_unreachable(struct mqtt_negotiation *negotiation)
 
 bool mqtt_negotiation_restore_will(struct mqtt_negotiation *negotiation)
 {
-    bool had_will = negotiation->has_will_worked;
-    negotiation->has_will_worked = negotiation->connect_params.will != MQTT_WILL_NONE;
-    if (negotiation->has_will_worked || !had_will || negotiation->unanswered == 0) {
+    bool was_expected = negotiation->expects_will && !negotiation->wants_no_will;
+    bool has_will = negotiation->connect_params.will != MQTT_WILL_NONE;
+    negotiation->expects_will = has_will;
+    if (has_will || !was_expected || !negotiation->suspects_will) {
         return false;
     }
     negotiation->connect_params.will = MQTT_WILL_EMPTY;
@@ -296,6 +299,7 @@ void mqtt_negotiation_accepted(struct mqtt_negotiation *negotiation, int64_t too
     negotiation->is_downgraded &= version == MQTT_5;
     negotiation->is_will_logged = has_no_will;
     negotiation->is_login_refused = negotiation->has_awaited_fallback = false;
+    negotiation->suspects_will = false;
     negotiation->unanswered = 0;
 }
 

@@ -50,7 +50,8 @@ struct mqtt_negotiation {
     // True if the broker seems overloaded: the last connect succeeded, but slowly and only after
     // unanswered attempts. The next connect then tries MQTT 5 again.
     bool is_busy;
-    bool has_will_worked; // the last successful connect had a will
+    bool expects_will;  // the last successful connect had a will, or there has been none
+    bool suspects_will; // since then, the will has been given up for lack of responses
     bool wants_no_will;
     bool is_second;            // each connect takes its version from another connection
     bool is_trial;             // a second connection that tries topics (topic_guard.h)
