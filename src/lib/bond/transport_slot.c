@@ -58,26 +58,13 @@ int transport_open_error(int opened)
     }
 }
 
-static const char *text_or_null(const char *text)
-{
-    return text[0] != '\0' ? text : NULL;
-}
-
 static struct actor_transport_config config_of(const struct transport_slot *slot,
                                                const struct actor_transport_config *common)
 {
     const struct transport_settings *own = slot->settings;
     struct actor_transport_config to = *common;
-    to.scheme = own->url.scheme;
-    to.address = own->url.address;
-    to.port = own->url.port;
+    link_config_describe_server(own, &to);
     to.options = slot->options;
-    to.user = text_or_null(own->has_login ? own->user : own->url.user);
-    to.password = text_or_null(own->has_login ? own->password : own->url.password);
-    to.password_file = text_or_null(own->password_file);
-    to.ca_file = text_or_null(own->ca_file);
-    to.cert_file = text_or_null(own->cert_file);
-    to.key_file = text_or_null(own->key_file);
     to.client_id = own->client_id[0] != '\0' ? own->client_id : common->client_id;
     return to;
 }

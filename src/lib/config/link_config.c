@@ -595,6 +595,25 @@ const struct actor_transport_ops *link_config_transport(const struct actor_link_
     return serves(config->ops, scheme) ? config->ops : actor_transport_find(scheme);
 }
 
+static const char *text_or_null(const char *text)
+{
+    return text[0] != '\0' ? text : NULL;
+}
+
+void link_config_describe_server(const struct transport_settings *own,
+                                 struct actor_transport_config *to)
+{
+    to->scheme = own->url.scheme;
+    to->address = own->url.address;
+    to->port = own->url.port;
+    to->user = text_or_null(own->has_login ? own->user : own->url.user);
+    to->password = text_or_null(own->has_login ? own->password : own->url.password);
+    to->password_file = text_or_null(own->password_file);
+    to->ca_file = text_or_null(own->ca_file);
+    to->cert_file = text_or_null(own->cert_file);
+    to->key_file = text_or_null(own->key_file);
+}
+
 static int check_transport(struct actor_link_config *config, unsigned index)
 {
     const struct actor_transport_ops *ops = link_config_transport(config, index);

@@ -100,6 +100,10 @@ int link_config_parse_url(struct transport_settings *to, const char *text, char 
 // Erases and frees settings from malloc(), which may be NULL.
 void link_config_free_settings(struct transport_settings *settings);
 
+// Sets the address, the login and the TLS files in `to`, which then points into `own`.
+void link_config_describe_server(const struct transport_settings *own,
+                                 struct actor_transport_config *to);
+
 // Erases the passwords. Call before freeing the configuration.
 void link_config_wipe(struct actor_link_config *config);
 

@@ -93,14 +93,11 @@ static bool check_witness(const struct transport_settings *witness, char *error_
         }
         options[i] = (struct actor_transport_option){key, url->options[i].value};
     }
-    const char *problem =
-        witness->client_id[0] != '\0'
-            ? "the witness takes no client-id, because all voters share one"
-            : info->check(&(struct actor_transport_config){.scheme = url->scheme,
-                                                           .address = url->address,
-                                                           .port = url->port,
-                                                           .options = options,
-                                                           .prefix = ""});
+    struct actor_transport_config config = {.options = options, .prefix = ""};
+    link_config_describe_server(witness, &config);
+    const char *problem = witness->client_id[0] != '\0'
+                              ? "the witness takes no client-id, because all voters share one"
+                              : info->check(&config);
     snprintf(error_text, size, "%s", problem != NULL ? problem : "");
     return problem == NULL;
 }
