@@ -7,19 +7,21 @@
 #include <openssl/x509v3.h>
 #include <stdio.h>
 
-static void add_name(X509 *certificate)
+// `others` are the alternative names, or NULL.
+static void add_names(X509 *certificate, const char *common, const char *others)
 {
     X509_NAME *name = X509_get_subject_name(certificate);
-    X509_EXTENSION *also =
-        X509V3_EXT_conf_nid(NULL, NULL, NID_subject_alt_name, "DNS:localhost,IP:::1");
-    X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (const unsigned char *)"localhost", -1, -1,
-                               0);
+    X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (const unsigned char *)common, -1, -1, 0);
     X509_set_issuer_name(certificate, name);
-    X509_add_ext(certificate, also, -1);
-    X509_EXTENSION_free(also);
+    if (others != NULL) {
+        X509_EXTENSION *also = X509V3_EXT_conf_nid(NULL, NULL, NID_subject_alt_name, others);
+        X509_add_ext(certificate, also, -1);
+        X509_EXTENSION_free(also);
+    }
 }
 
-void write_certificate(const char *certificate_path, const char *key_path, int from, int until)
+static void write_files(const char *certificate_path, const char *key_path, int from, int until,
+                        const char *common, const char *others)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
     X509 *certificate = X509_new();
@@ -29,7 +31,7 @@ void write_certificate(const char *certificate_path, const char *key_path, int f
     X509_time_adj_ex(X509_getm_notBefore(certificate), from, 0, NULL);
     X509_time_adj_ex(X509_getm_notAfter(certificate), until, 0, NULL);
     X509_set_pubkey(certificate, key);
-    add_name(certificate);
+    add_names(certificate, common, others);
     ck_assert_int_gt(X509_sign(certificate, key, EVP_sha256()), 0);
     ck_assert_int_eq(PEM_write_X509(certificate_file, certificate), 1);
     ck_assert_int_eq(PEM_write_PrivateKey(key_file, key, NULL, NULL, 0, NULL, NULL), 1);
@@ -37,4 +39,14 @@ void write_certificate(const char *certificate_path, const char *key_path, int f
     fclose(key_file);
     X509_free(certificate);
     EVP_PKEY_free(key);
+}
+
+void write_certificate(const char *certificate_path, const char *key_path, int from, int until)
+{
+    write_files(certificate_path, key_path, from, until, "localhost", "DNS:localhost,IP:::1");
+}
+
+void write_certificate_for(const char *certificate_path, const char *key_path, const char *name)
+{
+    write_files(certificate_path, key_path, -1, 364, name, NULL);
 }

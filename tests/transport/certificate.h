@@ -7,4 +7,7 @@
 // from `from` until `until`, in days from now.
 void write_certificate(const char *certificate_path, const char *key_path, int from, int until);
 
+// Writes one that is valid for a year, and has only the common name `name`.
+void write_certificate_for(const char *certificate_path, const char *key_path, const char *name);
+
 #endif

@@ -173,6 +173,21 @@ TEST(certificate_that_is_not_yet_valid_is_no_failure)
     assert_next_check_in(1);
 }
 
+TEST(address_as_common_name_is_accepted_as_by_paho, .loops = 2)
+{
+    write_certificate_for(of_broker.certificate, of_broker.key, _i ? "127.0.0.2" : "127.0.0.1");
+    run_broker();
+    broker.host = "127.0.0.1";
+    ck_assert_int_eq(check("127.0.0.1"), _i ? ACTOR_TLS_FAILING : ACTOR_TLS_OK);
+}
+
+TEST(key_without_a_certificate_is_ignored_as_by_paho)
+{
+    broker.cert_file = NULL;
+    broker.key_file = "/dev/null";
+    ck_assert_int_eq(check(NULL), ACTOR_TLS_OK);
+}
+
 TEST(outage_of_the_broker_does_not_end_a_warning)
 {
     write_certificate(of_broker.certificate, of_broker.key, -364, 1);

@@ -6,6 +6,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
+#include <openssl/x509v3.h>
 #include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -38,6 +39,21 @@ static int on_certificate_wanted(SSL *ssl, X509 **certificate, EVP_PKEY **key)
     (void)key;
     *is_wanted = true;
     return 0;
+}
+
+// Paho also accepts an IP address that the certificate has only as a name, such as its common name.
+static int verify_like_paho(int is_valid, X509_STORE_CTX *store)
+{
+    if (is_valid || X509_STORE_CTX_get_error(store) != X509_V_ERR_IP_ADDRESS_MISMATCH) {
+        return is_valid;
+    }
+    const SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
+    const char *host = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+    if (X509_check_host(X509_STORE_CTX_get0_cert(store), host, 0, 0, NULL) != 1) {
+        return 0;
+    }
+    X509_STORE_CTX_set_error(store, X509_V_OK);
+    return 1;
 }
 
 static SSL *prepare(SSL_CTX *context, int fd, const char *host, bool *is_wanted)
@@ -170,7 +186,9 @@ static const char *load_files(SSL_CTX *context, const struct mqtt_broker *broker
 {
     const char *ca = broker->ca_file != NULL ? broker->ca_file : use_system_authorities(context);
     const char *cert = broker->cert_file;
-    const char *key = broker->key_file != NULL ? broker->key_file : cert; // as in Paho
+    // Paho ignores a key without a certificate, and by default reads the key from the latter's
+    // file.
+    const char *key = cert != NULL && broker->key_file != NULL ? broker->key_file : cert;
     const char *bad =
         ca != NULL && SSL_CTX_load_verify_file(context, ca) != 1                          ? ca
         : cert != NULL && SSL_CTX_use_certificate_chain_file(context, cert) != 1          ? cert
@@ -197,7 +215,7 @@ const char *mqtt_tls_load(struct mqtt_tls *tls, const struct mqtt_broker *broker
     if (tls->context == NULL) {
         return no_memory;
     }
-    SSL_CTX_set_verify(tls->context, SSL_VERIFY_PEER, NULL);
+    SSL_CTX_set_verify(tls->context, SSL_VERIFY_PEER, verify_like_paho);
     if (broker->cert_file == NULL) {
         SSL_CTX_set_client_cert_cb(tls->context, on_certificate_wanted);
     }
