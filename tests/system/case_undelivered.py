@@ -8,6 +8,8 @@ from ctl import ctl
 from incident_history import await_entry, pair, server_of, stored
 from world import STEADY, World
 
+ACCEPTED = "topic: accepted by the broker\n"
+
 
 @case(seconds=25, timing=STEADY)
 def undelivered_to_a_webhook(world: World) -> None:
@@ -40,7 +42,7 @@ def undelivered_to_a_topic(world: World) -> None:
         node, is_allowed = stored(world, name, *options), name in "cd"
         world.await_event("link-up", 10, node=node)
         done = ctl(node, "notify", "--test")
-        check(done.stdout == "topic: delivered\n" if is_allowed else "denies it" in done.stderr, done)
+        check(done.stdout == ACCEPTED if is_allowed else "denies it" in done.stderr, done)
         await_entry(world, node, sent=is_allowed, abandoned=not is_allowed, **{"from": name})
 
 
@@ -51,7 +53,7 @@ def undelivered_is_unknown_with_mqtt_3(world: World) -> None:
     node = stored(world, "a")
     world.await_event("steady", 15)
     done = ctl(node, "notify", "--test")
-    check(done.returncode == 0 and done.stdout.startswith("topic: sent, but"), done)
+    check(done.returncode == 0 and done.stdout == ACCEPTED, done)
 
 
 @case(seconds=40, timing=STEADY)
