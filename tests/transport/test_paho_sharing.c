@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Tests how the MQTT transport uses Paho: the options of its socket, a missed wake-up of Paho's
 // sender thread, a program that has a Paho client of its own, and the loopback tunnel.
+#include "base/os/endpoint.h"
 #include "harness/test.h"
 #include "host.h"
 #include "mosquitto.h"
 #include "process.h"
+#include "transports/mqtt/net/broker_socket.h"
 #include "transports/mqtt/net/tunnel.h"
 #include "transports/transports.h"
 
@@ -82,6 +84,48 @@ TEST(the_socket_has_no_delay_and_closes_on_exec)
     ck_assert(has_no_delay(find_socket(-1)));
     ck_assert(closes_on_exec(find_socket(-1)));
     host_stop(&a);
+}
+
+// Returns whether a child of fork() has the descriptor.
+static bool is_inherited(int fd)
+{
+    int status;
+    pid_t child = fork();
+    if (child == 0) {
+        _exit(fcntl(fd, F_GETFD) >= 0);
+    }
+    ck_assert_int_eq(waitpid(child, &status, 0), child);
+    ck_assert(WIFEXITED(status));
+    return WEXITSTATUS(status) != 0;
+}
+
+TEST(a_forked_child_closes_the_socket_and_the_parent_keeps_it)
+{
+    struct host a;
+    start_link(&a);
+    ck_assert(!is_inherited(find_socket(-1)));
+    int proofs = a.proofs;
+    host_prove(&a);
+    RUN_UNTIL(a.proofs > proofs, SOON_MS);
+    ck_assert_int_eq(a.downs, 0);
+    host_stop(&a);
+}
+
+// Paho closes its socket without notice, and the program may then get the same descriptor.
+TEST(a_forked_child_keeps_another_socket_with_that_descriptor)
+{
+    struct mqtt_socket of_paho = {0};
+    struct endpoint at;
+    endpoint_from_ip(&at, "127.0.0.1", 0);
+    int fd = endpoint_listen(&at, 1);
+    mqtt_socket_abort_on_close(&of_paho, fd);
+    endpoint_from_ip(&at, "127.0.0.1", 0);
+    int own = endpoint_listen(&at, 1);
+    ck_assert_int_eq(dup2(own, fd), fd);
+    close(own);
+
+    mqtt_socket_close_inherited(&of_paho);
+    ck_assert_int_eq(close(fd), 0);
 }
 
 // --- The program's own client --------------------------------------------------------------------

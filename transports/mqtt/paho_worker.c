@@ -570,6 +570,34 @@ static void *run_thread(void *context)
     return NULL;
 }
 
+// --- Children of fork() --------------------------------------------------------------------------
+
+static void lock_workers(void)
+{
+    pthread_mutex_lock(&workers_lock);
+}
+
+static void unlock_workers(void)
+{
+    pthread_mutex_unlock(&workers_lock);
+}
+
+// A child that kept a connection open would hide its parent's crash from the broker.
+static void close_inherited_sockets(void)
+{
+    struct mqtt_worker *worker;
+    LIST_FOREACH(worker, &workers, entry)
+    {
+        mqtt_socket_close_inherited(&worker->paho.socket);
+    }
+    unlock_workers();
+}
+
+static void watch_forks(void)
+{
+    pthread_atfork(lock_workers, unlock_workers, close_inherited_sockets);
+}
+
 // --- Calls from the loop thread ------------------------------------------------------------------
 
 static void init_lock(struct mqtt_worker *worker)
@@ -584,6 +612,8 @@ static void init_lock(struct mqtt_worker *worker)
 
 struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct uv_async_s *wake)
 {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, watch_forks);
     struct mqtt_worker *worker = calloc(1, sizeof *worker);
     if (worker == NULL) {
         return NULL;

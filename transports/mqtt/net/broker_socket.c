@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <unistd.h>
 
 // Returns the local port of `fd`, or 0 if `fd` is not a bound IP socket.
 static unsigned local_port(int fd)
@@ -184,6 +185,14 @@ void mqtt_socket_prepare_close(struct mqtt_socket *socket)
     unsigned port = atomic_exchange(&socket->abort_port, 0);
     if (port != 0 && port == local_port(socket->abort_fd) && !is_stalled(socket->abort_fd)) {
         set_abort(socket->abort_fd, false);
+    }
+}
+
+void mqtt_socket_close_inherited(struct mqtt_socket *socket)
+{
+    unsigned port = atomic_exchange(&socket->abort_port, 0);
+    if (port != 0 && port == local_port(socket->abort_fd)) {
+        close(socket->abort_fd);
     }
 }
 

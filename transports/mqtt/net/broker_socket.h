@@ -44,6 +44,10 @@ void mqtt_socket_abort_on_close(struct mqtt_socket *socket, int fd);
 // before closing. Paho may have closed the descriptor already.
 void mqtt_socket_prepare_close(struct mqtt_socket *socket);
 
+// Closes that connection's descriptor in a child of fork(), unless Paho has closed it already.
+// Async-signal-safe.
+void mqtt_socket_close_inherited(struct mqtt_socket *socket);
+
 // Reads the bytes that the connection `fd` has sent and received, with IP and TCP headers. Returns
 // false unless its local port is `port`, because Paho may have closed the descriptor.
 bool mqtt_socket_count_bytes(int fd, unsigned port, struct mqtt_traffic *traffic);
