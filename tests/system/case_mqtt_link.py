@@ -47,6 +47,16 @@ def hook_inherits_no_descriptor(world: World) -> None:
     check(sorted(descriptors) == ["0", "1", "2"], f"the hook has {descriptors}")
 
 
+@case(seconds=2)
+def paho_trace_on_request(world: World) -> None:
+    """Paho's own variable turns its trace on."""
+    world.start_broker()
+    trace = world.dir / "trace"
+    world.node("a", prefix=["env", f"MQTT_C_CLIENT_TRACE={trace}", "MQTT_C_CLIENT_TRACE_LEVEL=PROTOCOL"])
+    world.await_event("link-up", 10)
+    check(b"CONNACK" in trace.read_bytes(), "the trace is off")
+
+
 @case(seconds=8)
 def proxy_variables(world: World) -> None:
     """The agent connects directly despite http_proxy. Its hooks and its file of settings still see the

@@ -4,7 +4,6 @@
 #include "host.h"
 #include "process.h"
 
-#include <MQTTAsync.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -80,11 +79,4 @@ void mosquitto_remove(struct mosquitto *broker)
 {
     mosquitto_kill(broker);
     run_program((const char *const[]){"rm", "-r", broker->directory, NULL});
-}
-
-// Every program that uses this fixture links Paho, and does what doc/transports.md asks of such a
-// program: Paho's threads would otherwise write to a trace buffer that is being freed.
-__attribute__((constructor)) static void disable_paho_tracing(void)
-{
-    MQTTAsync_setTraceLevel(MQTTASYNC_TRACE_ERROR);
 }

@@ -231,6 +231,21 @@ TEST(an_own_client_behaves_the_same_beside_a_link)
     MQTTAsync_destroy(&client.handle);
 }
 
+static void count_protocol_trace(enum MQTTASYNC_TRACE_LEVELS level, char *text)
+{
+    traces += level == MQTTASYNC_TRACE_PROTOCOL && text != NULL;
+}
+
+TEST(the_trace_is_off_unless_the_program_sets_a_level)
+{
+    struct host a;
+    traces = 0;
+    MQTTAsync_setTraceCallback(count_protocol_trace);
+    start_link(&a);
+    host_stop(&a);
+    ck_assert_int_eq(traces, 0);
+}
+
 static bool connects_despite_a_dead_proxy(void)
 {
     struct client client;

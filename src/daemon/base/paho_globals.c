@@ -2,14 +2,12 @@
 #include "paho_globals.h"
 
 #ifdef HAVE_MQTT
-#include <MQTTAsync.h>
 #include <openssl/crypto.h>
 #endif
 
 void paho_configure_process(void)
 {
 #ifdef HAVE_MQTT
-    MQTTAsync_setTraceLevel(MQTTASYNC_TRACE_ERROR);
     OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 #endif
 }

@@ -3,8 +3,8 @@
 #ifndef DAEMON_PAHO_GLOBALS_H
 #define DAEMON_PAHO_GLOBALS_H
 
-// Turns off Paho's call tracing and OpenSSL's clean-up at exit. Both free memory that other threads
-// may still use. Call before the first link is opened, and before libcurl initializes OpenSSL.
+// Turns off OpenSSL's clean-up at exit, which frees memory that Paho's threads may still use. Call
+// before libcurl initializes OpenSSL.
 void paho_configure_process(void);
 
 #endif
