@@ -53,3 +53,28 @@ def relay_names_nat(world: World) -> None:
     client.run("nft", "delete", "table", "ip", "rewrite")
     world.wait("the role", 30, lambda: program.said("^leader: a$"))
     mosquitto.kill()
+
+
+@case(seconds=10, timing=DEFAULTS)
+def websocket_avoids_a_broken_relay(world: World) -> None:
+    """If NAT breaks the relay, a WebSocket link still reaches its name's second address."""
+    lan = Lan(2)
+    world.stack.callback(lan.close)
+    server, client = lan.hosts
+    broker = Broker(world.dir, "allow_anonymous true", "listener 8080", "protocol websockets", "socket_domain ipv4")
+    mosquitto = world.spawn("mosquitto", [*server.prefix, broker.program, "-c", str(broker.config)])
+    client.run("nft", "-f", "-", given=REWRITE_LOOPBACK)
+    hosts = world.dir / "hosts"
+    hosts.write_text(f"{client.address} broker.test\n{server.address} broker.test\n")
+    resolver = world.dir / "host.conf"
+    resolver.write_text("multi on\n")
+    with_hosts = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', str(hosts)]
+
+    world.url = "ws://broker.test:8080/mqtt"
+    world.places = {"a": [*client.prefix, "env", f"RESOLV_HOST_CONF={resolver}", *with_hosts]}
+    node = world.node("a")
+    world.await_event("link-up", 10, node=node)
+    check(node.said("loopback connection.*refused"), "the relay has not been tried")
+    node.terminate()
+    node.wait(5)
+    mosquitto.kill()

@@ -24,6 +24,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
 
@@ -705,6 +706,44 @@ TEST(tls_tries_all_addresses_and_verifies_the_name, .first = 2, .loops = COUNT(s
     ck_assert_int_eq(a.ups, 0);
 }
 
+// Returns a socket that listens at the port of `a`, and stands for a web server.
+static int listen_for_http(const char *ip)
+{
+    struct endpoint at;
+    endpoint_from_ip(&at, ip, a.config.port);
+    int fd = endpoint_listen(&at, 16);
+    ck_assert_int_ge(fd, 0);
+    return fd;
+}
+
+// Reads the request on the next connection, if there is one, and refuses it. Returns whether the
+// request contains `text`.
+static bool refuse_http(int listener, const char *text)
+{
+    static const char response[] = "HTTP/1.1 400 Bad Request\r\n\r\n";
+    char request[1024] = "";
+    int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    if (recv(fd, request, sizeof request - 1, 0) > 0) {
+        send(fd, response, strlen(response), MSG_NOSIGNAL);
+    }
+    close(fd);
+    return contains(request, text);
+}
+
+TEST(websocket_sends_the_name_to_its_second_address)
+{
+    bool is_named = false;
+    int listener = listen_for_http("127.0.0.1");
+    a.config.scheme = "ws";
+    a.config.address = "dead.localhost";
+    host_open(&a);
+    RUN_UNTIL(is_named = is_named || refuse_http(listener, "Host: dead.localhost:"), SOON_MS);
+    close(listener);
+}
+
 // --- IPv6 ----------------------------------------------------------------------------------------
 
 CASE("IPv6");
@@ -751,6 +790,17 @@ TEST(url_names_an_ipv6_address_in_brackets, .skip = lack_of_ipv6())
     fake_broker_stop(&fake);
     actor_link_free(link);
     actor_link_config_free(config);
+}
+
+TEST(failed_websocket_to_an_ipv6_address_asks_for_a_name, .skip = lack_of_ipv6())
+{
+    int listener = listen_for_http("::1");
+    a.config.scheme = "ws";
+    a.config.address = "::1";
+    host_open(&a);
+    RUN_UNTIL((refuse_http(listener, ""), a.downs > 0), 3 * SOON_MS);
+    ck_assert_msg(contains(a.reasons, "use a host name"), "%s", a.reasons);
+    close(listener);
 }
 
 // The certificate names "localhost" and the address ::1.
