@@ -37,8 +37,8 @@ struct scan {
         int line;
         bool is_in_service;
         bool has_unique_keys; // in a section "on", "check", "watch" or "service"
-        char keys[128];
-    } opened[DEPTH_MAX + 1]; // entry 0 stands for the top level
+        char keys[512];       // room for all keys of any section; an unknown one is refused anyway
+    } opened[DEPTH_MAX + 1];  // entry 0 stands for the top level
     int depth;
     bool is_for_services;
     enum call call;
