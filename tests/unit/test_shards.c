@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The shard rules N1 to N8, for the node "m" with four shards and the default gap of 1.5 s. It
+// The shard rules N1 to N9, for the node "m" with four shards and the default gap of 1.5 s. It
 // connects at 1 s, so it may want shards from 4 s on and take them from 5.5 s on.
 
 #include "core/shards/shard_plan.h"
@@ -81,6 +81,7 @@ static void tear_down(void)
 
 // What differs from a ready node "a" of the same layout. The sets are bit masks.
 struct other {
+    const char *name; // of one letter
     uint8_t owns, wants;
     bool unready;
     int64_t layout, seq, epoch;
@@ -92,6 +93,9 @@ static void hear(struct other other)
 {
     struct message m = {
         .type = MESSAGE_SHARDS, .node = {"a", 1}, .unready = other.unready, .epoch = other.epoch};
+    if (other.name != NULL) {
+        m.node = (struct name){other.name, 1};
+    }
     m.nonce = other.nonce != 0 ? other.nonce : 7;
     m.lease.seq = other.seq != 0 ? other.seq : llround(now_s * 1000);
     m.lease.for_ms = other.for_ms != 0 ? other.for_ms : 3000;
@@ -481,4 +485,84 @@ TEST(want_is_answered_and_repeated_for_overdue_owner)
     go_to(8.2);
     HEAR(.wants = 1);
     SEES("8.200 > shards owns 0-3");
+}
+
+// --- N9 ------------------------------------------------------------------------------------------
+
+CASE("N9: majority");
+
+// Restarts the node in a group with voters of one letter each. Without a broker, a message counts
+// as soon as it is sent.
+static void restart_with_voters(const char *names, bool has_broker)
+{
+    script_free(s);
+    s = script_new();
+    struct engine_config *config = script_config(s);
+    config->keepalive_ns = has_broker ? 100 * NS_PER_S : 0;
+    config->steady_lease_ns = 3 * NS_PER_S;
+    for (; *names != '\0'; names++) {
+        config->voters[config->voter_count++] = name_hash((struct name){names, 1});
+    }
+    at(s, now_s);
+    link_up(s);
+    set_shards(4, true);
+}
+
+// `senders` has the voters that send `shards` meanwhile, which never want one.
+static void go_with(const char *senders, double end_s)
+{
+    while (now_s < end_s - 1e-6) {
+        go_to(now_s + 0.05);
+        take_input(s, (struct input){.type = INPUT_SHARDS_SENT, .sent_ns = llround(now_s * 1e9)});
+        for (const char *name = senders; *name != '\0'; name++) {
+            HEAR(.name = name, .unready = true);
+        }
+    }
+}
+
+TEST(minority_takes_no_shard)
+{
+    restart_with_voters("mabcd", false);
+    go_with("ax", 20);
+    LACKS("wants");
+    go_with("ab", 22.9);
+    LACKS("wants");
+    go_with("ab", 26);
+    SEES("shards start 0-3");
+}
+
+// The others may take the shards 3.15 s after the cut at the earliest.
+TEST(owner_stops_within_a_lease_of_the_majority)
+{
+    restart_with_voters("mab", false);
+    go_with("ab", 10);
+    SEES("shards start 0-3");
+    go_with("", 20);
+    SEES("12.940 shards stop 0-3");
+}
+
+TEST(owner_outlasts_the_loss_of_a_minority)
+{
+    restart_with_voters("mab", false);
+    go_with("ab", 10);
+    go_with("a", 30);
+    SEES("shards start 0-3");
+    LACKS("shards stop");
+}
+
+// The survivor of a pair has the witness's vote only when it leads.
+TEST(owner_in_a_pair_has_time_for_an_election)
+{
+    restart_with_voters("ma", false);
+    go_with("a", 10);
+    go_with("", 20);
+    SEES("15.880 shards stop 0-3");
+}
+
+TEST(broker_needs_no_majority)
+{
+    restart_with_voters("mab", true);
+    go_to(20);
+    SEES("shards start 0-3");
+    LACKS("shards stop");
 }

@@ -45,6 +45,11 @@ struct shards {
     int64_t quit_ns; // when a node that cannot stay ready stops its remaining shards, or NEVER
     int64_t listen_end_ns, silence_end_ns; // rule N2
     int64_t until_ns;
+    // Rule N9:
+    int64_t announced_ns; // the `for` of the last message
+    uint32_t voter_count;
+    int64_t voters_ns[VOTERS_MAX]; // until when each voter vouches for this node
+    int64_t majority_ns;           // until when a majority does
     int64_t seq, epoch;
     int64_t sent_ns, counted_ns; // send times of the last message, and of the last that counts
     uint32_t pending_count;

@@ -6,6 +6,7 @@
 #include "base/util/lease_times.h"
 #include "core/base/effects.h"
 #include "core/base/predicates.h"
+#include "shard_majority.h"
 #include "shard_plan.h"
 #include "shard_records.h"
 
@@ -33,6 +34,17 @@ static int64_t lease_ns(const struct shards *s)
 static int64_t term_ns(const struct shards *s)
 {
     return lease_less_margin_ns(lease_ns(s));
+}
+
+// Returns when the work on all shards must have stopped (rules N3, N9).
+static int64_t work_end_ns(const struct engine *e)
+{
+    return earlier(e->shards->until_ns, shard_majority_until_ns(e));
+}
+
+static bool has_majority(const struct engine *e)
+{
+    return e->now_ns < shard_majority_until_ns(e);
 }
 
 // Whether `at_ns` has been reached. If not, a timer is set for it.
@@ -91,7 +103,7 @@ static void drop_all(struct shards *s, enum shard_reason reason)
 static void expire(const struct engine *e)
 {
     struct shards *s = e->shards;
-    if (e->now_ns < s->until_ns) {
+    if (e->now_ns < work_end_ns(e)) {
         return;
     }
     if (!shard_set_is_empty(&s->owns) || !shard_set_is_empty(&s->wants)) {
@@ -136,10 +148,11 @@ static void count_messages(const struct engine *e, int64_t sent_ns)
     }
 }
 
-static void report(struct shards *s, struct effects *fx)
+static void report(const struct engine *e, struct effects *fx)
 {
+    struct shards *s = e->shards;
     int64_t until_ns =
-        shard_set_is_empty(&s->working) && shard_set_is_empty(&s->busy) ? 0 : s->until_ns;
+        shard_set_is_empty(&s->working) && shard_set_is_empty(&s->busy) ? 0 : work_end_ns(e);
     if (until_ns != s->report.until_ns || !shard_set_is_empty(&s->report.started) ||
         !shard_set_is_empty(&s->report.stopped)) {
         s->report.until_ns = until_ns;
@@ -170,9 +183,10 @@ static void send_state(const struct engine *e, struct effects *fx)
     s->seq = later(s->seq + 1, e->now_ns / 1000);
     m->nonce = e->config.nonce;
     m->epoch = s->epoch;
-    m->unready = !s->is_ready;
+    m->unready = !s->is_ready || !has_majority(e);
     m->lease.seq = s->seq;
-    m->lease.for_ms = (uint32_t)((lease_ns(s) + NS_PER_MS - 1) / NS_PER_MS);
+    m->lease.for_ms =
+        (uint32_t)((shard_majority_announce(e, lease_ns(s)) + NS_PER_MS - 1) / NS_PER_MS);
     m->shards = (struct shard_fields){s->setup.layout, shard_set_encode(&s->owns, s->bitmaps[0]),
                                       shard_set_encode(&s->wants, s->bitmaps[1])};
     mark_listed(e, &s->owns);
@@ -235,7 +249,7 @@ static void on_disconnect(const struct engine *e, bool leaves, struct effects *f
     bool is_known = s->is_ready || s->is_urgent || s->has_news || !shard_set_is_empty(&s->owns);
     drop_all(s, leaves ? SHARD_STOP : SHARD_LINK);
     s->is_linked = s->is_ready = false;
-    report(s, fx);
+    report(e, fx);
     if (leaves && is_known && !is_busy && e->now_ns >= s->silence_end_ns) {
         send_state(e, fx);
     }
@@ -371,6 +385,16 @@ static void expect_newcomer(const struct engine *e, struct name node)
         struct shard_record *record = shard_records_get(&s->records, node, 0, &evicted_ns);
         record->end_ns = later(record->end_ns, e->now_ns + lease_ns(s) + s->gap_ns);
         s->due_ns = earlier(s->due_ns, record->end_ns);
+    }
+}
+
+// A node that regains the majority has missed that side's messages (rule N9).
+static void follow_majority(const struct engine *e, const struct input *input)
+{
+    bool had_majority = has_majority(e);
+    shard_majority_step(e, input, lease_ns(e->shards));
+    if (!had_majority && has_majority(e)) {
+        listen_again(e);
     }
 }
 
@@ -537,7 +561,7 @@ static void update_wants(const struct engine *e, const struct survey *survey)
 {
     struct shards *s = e->shards;
     struct shard_set wants = none;
-    bool may_want = s->is_ready && is_able(e) && is_due(e, s->listen_end_ns);
+    bool may_want = s->is_ready && is_able(e) && has_majority(e) && is_due(e, s->listen_end_ns);
     for (uint32_t shard = 0; may_want && shard < s->setup.count; shard++) {
         if (survey->members[survey->targets[shard]] == NULL && !shard_set_has(&s->owns, shard)) {
             shard_set_add(&wants, shard);
@@ -588,7 +612,7 @@ static void run_timer(const struct engine *e, struct effects *fx)
     give(e, &survey);
     update_wants(e, &survey);
     take(e, &survey);
-    report(s, fx);
+    report(e, fx);
     bool repeats = shard_set_intersects(&s->wants, &survey.overdue);
     bool is_excluded = is_able(e) && survey.rival != NULL;
     if (e->now_ns >= send_due_ns(s, repeats, is_excluded)) {
@@ -613,6 +637,7 @@ void shards_step(struct engine *e, const struct input *input, struct effects *fx
     if (s->gap_ns != e->params.gap_ns) {
         on_new_gap(e);
     }
+    follow_majority(e, input);
     if (s->is_linked && !is_linked(e)) {
         on_disconnect(e, input->type == INPUT_STOP, fx);
     } else if (!s->is_linked && is_linked(e)) {
@@ -621,7 +646,7 @@ void shards_step(struct engine *e, const struct input *input, struct effects *fx
         run_timer(e, fx);
     } else if (s->is_linked) {
         handle(e, input, fx);
-        report(s, fx);
+        report(e, fx);
     }
     if (s->is_linked && e->now_ns >= s->ack_request_ns) { // with QoS 0, none comes unasked
         s->ack_request_ns = NEVER;
@@ -636,5 +661,5 @@ int64_t shards_due_ns(const struct engine *e)
         return NEVER;
     }
     int64_t due_ns = earlier(s->due_ns, s->ack_request_ns);
-    return shard_set_is_empty(&s->owns) ? due_ns : earlier(due_ns, s->until_ns);
+    return shard_set_is_empty(&s->owns) ? due_ns : earlier(due_ns, work_end_ns(e));
 }

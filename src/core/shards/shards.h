@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Shards: a fixed set of work items, which the nodes divide evenly without a coordinator (rules N1
-// to N8). The rules read the engine's link state, parameters and pauses, and affect no other role.
+// to N9). The rules read the engine's link state, parameters and pauses, and affect no other role.
 #ifndef CORE_SHARDS_SHARDS_H
 #define CORE_SHARDS_SHARDS_H
 
@@ -11,7 +11,7 @@ enum shard_reason {
     SHARD_HANDOVER, // another node is ready to take the shard (rule N5)
     SHARD_DISABLED, // this node is disabled, unhealthy, or has no program
     SHARD_CONFLICT, // another node owns the shard too (rule N6)
-    SHARD_LEASE,    // `until` has passed (rule N3)
+    SHARD_LEASE,    // `until` has passed (rules N3, N9)
     SHARD_LINK,
     SHARD_STOP,
 };
