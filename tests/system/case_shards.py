@@ -192,21 +192,18 @@ def shards_declared(world: World) -> None:
 
 
 @case(seconds=2)
-def shards_unprotected(world: World) -> None:
-    """--check and the runner warn that voters do not protect shards on UDP. A service's wrong shards are refused."""
-    site, file = Site(world), world.dir / "file"
+def shards_are_checked(world: World) -> None:
+    """A service's wrong shards are refused, and those of a voting group on UDP are accepted."""
+    file = world.dir / "file"
     file.touch(0o644)
-    for service, url, status, cause in (("shards = 4", "udp://127.0.0.1?peer=127.0.0.2", 0, "does not protect shards"),
+    for service, url, status, cause in (("shards = 4", "udp://127.0.0.1?peer=127.0.0.2", 0, ""),
                                         ("shards = { a, a }", "local:", 2, "named twice"),
                                         ("shards = 4 startup = 5", "local:", 2, "remove startup")):
         file.write_text(f"group g {{ voters = {{ a, b, c }} service {{ {service} exec = true }} }}\n")
         done = world.run("--check", "-c", str(file), "-n", "a", "-t", url)
         check(done.returncode == status and cause in done.stderr, done)
     file.write_text(manual.block("shards-declared").replace("/usr/local/bin/record", "/bin/true"))
-    check((done := world.run("--check", "-c", str(file))).returncode == 0 and "protect" not in done.stderr, done)
-    site.lan("a")
-    runner = run(world, start_agent(world, "a", "--voters", "a"), "4").process
-    check(select.select([runner.stderr], [], [], 10)[0] and "MQTT broker" in runner.stderr.readline(), "no warning")
+    check((done := world.run("--check", "-c", str(file), "-t", "local:")).returncode == 0, done)
 
 
 def start_example(world: World) -> tuple[subprocess.Popen, Node]:

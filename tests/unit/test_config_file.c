@@ -69,9 +69,12 @@ TEST(lists_have_each_element_once)
 
 static const char *const good[] = {
     "",
-    "group g { service { vip = { 192.0.2.9/24, 2001:db8::9 } device = eth0 grace = 1m } }\n",
-    "group g { service { unit = a ocf x { agent = ocf:p:T params = { a=1, b= } } unit += b } }\n",
-    "group g { service { exec = a user = b check { exec = c } } check { exec = e } }\n",
+    "transport = local:\ngroup g { service { vip = { 192.0.2.9/24, 2001:db8::9 } device = eth0 "
+    "grace = 1m } }\n",
+    "transport = local:\ngroup g { service { unit = a ocf x { agent = ocf:p:T params = { a=1, b= } "
+    "} unit += b } }\n",
+    "transport = local:\ngroup g { service { exec = a user = b check { exec = c } } check { exec = "
+    "e } }\n",
     "# nothing { but a comment\n",
     "// {\n/* { \n */\n",
     "cycle = 5 # seconds\n",
@@ -98,10 +101,15 @@ static const struct {
     const char *text, *why;
 } bad[] = {
     {"service { unit = a }\n", "x.conf:1: service belongs in a group"},
+    {"group g { service { unit = a } }\n", "group g: a service needs `transport`"},
     {"group g { service {  } }\n", "x.conf:1: service: nothing to run"},
     {"group g { service { unit = a } service { unit = b } }\n", "x.conf:1: service is set twice"},
     {"group g { service { unit = a check { exec = b } unit = c } }\n",
      "x.conf:1: unit is set twice"},
+    {"group g { service { unit = a vip = b device = c vip-after = a container = d engine = e\n"
+     "exec = f user = g compare = h compare-arguments = true compare-hosts = true\n"
+     "wait-for-all = false startup = 1 grace = 1 grace = 2 } }\n",
+     "x.conf:3: grace is set twice"},
     {"group g { service {\nvip = { 192.0.2.9,\n192.0.2\n}\nunit = a\n} }\n",
      "x.conf:3: service: vip 192.0.2:"},
     {"group g { service {\ngrace = soon\nunit = a\n} }\n", "x.conf:2: service: grace soon"},

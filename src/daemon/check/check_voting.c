@@ -45,9 +45,6 @@ void check_voting_warn(const struct settings *settings)
         const struct group_settings *group = &settings->groups[i];
         const char *name = group->name;
         actor_config_redundancy(group->config, settings->link, log_weakness, &name);
-        if (group->shard_warning != NULL && (group->shards != NULL || group->declares_shards)) {
-            log_printf(ACTOR_LOG_WARNING, "group %s: %s", name, group->shard_warning);
-        }
         if (group->witness != NULL && actor_config_witness(group->config, settings->link) == NULL) {
             log_printf(ACTOR_LOG_WARNING,
                        "group %s: the witness is not used, because that takes an even number of "

@@ -359,10 +359,11 @@ static void check_groups(struct settings *settings, struct diagnostics *diagnost
             diagnostics_add(diagnostics, where, "%s", actor_config_why(group->config));
         }
         group->declares_shards = service_has(settings, group->name, "shards");
-        if (actor_config_voters(group->config) > 0 && uses_scheme(settings, "udp:")) {
-            group->shard_warning =
-                "`voters` does not protect shards: over UDP, each side of a partition runs all of "
-                "them; use an MQTT broker as the only transport";
+        if (raw_values_service_of(settings->raw_values, group->name) != NULL &&
+            raw_values_text(settings->raw_values, "transport") == NULL) {
+            diagnostics_add(diagnostics, where,
+                            "a service needs `transport`, such as mqtt://HOST, or every host would "
+                            "run it; for a single host, write local:");
         }
         if (group->declares_shards && group->shards != NULL) {
             diagnostics_add(diagnostics, where,

@@ -66,10 +66,9 @@ struct group_settings {
     bool awaits_job;                  // the profile minimal lets it lead only with a job
     bool preempts;
     bool has_states, has_summary, has_stations;
-    bool waits_for_all;        // from the `service` section
-    bool declares_shards;      // its `service` has shards
-    const char *shard_warning; // why shards would be less safe than the steady role; or NULL
-    const char *shards;        // a count or names; NULL: none
+    bool waits_for_all;   // from the `service` section
+    bool declares_shards; // its `service` has shards
+    const char *shards;   // a count or names; NULL: none
     int64_t preempt_delay_ns;
     struct hook *hooks;
     struct health_check *checks; // all must pass

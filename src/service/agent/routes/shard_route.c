@@ -23,10 +23,9 @@ static void on_ended(void *agent, const struct stream *stream)
 
 static void greet(const struct agent_group *group, struct stream *stream)
 {
-    json_t *event =
-        json_pack("{s:s, s:s, s:f, s:f, s:s*}", "event", "registered", "group",
-                  group->settings->name, "mono", (double)clock_boottime_ns() / 1e9, "gap",
-                  (double)group->state.gap_ns / 1e9, "warning", group->settings->shard_warning);
+    json_t *event = json_pack("{s:s, s:s, s:f, s:f}", "event", "registered", "group",
+                              group->settings->name, "mono", (double)clock_boottime_ns() / 1e9,
+                              "gap", (double)group->state.gap_ns / 1e9);
     char *text = exact_json_dumps(event, 0);
     stream_send_event(stream, text != NULL ? text : "{}");
     free(text);
