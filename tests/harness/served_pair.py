@@ -24,7 +24,7 @@ AGENT = (
     + """[ "$1" != meta-data ] || exec cat "$OCF_ROOT/meta-data"
 state=$DIR/$HOST.$OCF_RESOURCE_INSTANCE
 echo "$OCF_RESKEY_CRM_meta_timeout" >"$state.$1.timeout"
-[ "$OCF_RESOURCE_PROVIDER:$OCF_RESOURCE_TYPE $OCF_RA_VERSION_MAJOR" = "test:Agent 1" ] || exit 6
+[ "$OCF_RESOURCE_PROVIDER:$OCF_RESOURCE_TYPE $OCF_RA_VERSION_MAJOR" = "test:${0##*/} 1" ] || exit 6
 [ ! -e "$state.lacks" ] || [ "$1" = monitor ] || exit 5
 [ ! -e "$state.$1" ] || exit 1
 while [ -e "$state.$1.hangs" ]; do sleep 0.2; done
@@ -82,6 +82,7 @@ class Pair:
             subprocess.run(
                 ["install", "-D", "/dev/stdin", world.dir / path], input=f"#!/bin/sh\n{text}\n".encode(), check=True
             )
+        (world.dir / "resource.d/test/Filesystem").symlink_to("Agent")
         self.lines = lines or (ADDRESSES, ocf("disk"), ocf("route"), self.command())
         self.agents, self.servers = {}, {}
         for name, host in self.hosts.items():

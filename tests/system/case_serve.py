@@ -15,7 +15,7 @@ import subprocess
 from case_udp import start_lan
 from cases import ADDRESS_LIFETIME, case
 from clock import check, deadline, now, wait_until
-from ctl import ACTORCTL, ask, ctl
+from ctl import ACTORCTL, ask, ctl, start_agent
 from floating import require_vip
 from processes import ACTORD, family_of
 from served_pair import ADDRESSES, Pair, keepers_of, ocf, send_all
@@ -190,7 +190,7 @@ def serve_follows_metadata(world: World) -> None:
     check(re.findall("service: ocf (.*?);", preview.stdout) == wrong, preview)
     for text, warnings in ((METADATA, wrong), (METADATA[:-20], []), ("", [])):
         (world.dir / "meta-data").write_text(text)
-        words = ["env", f"OCF_ROOT={world.dir}", ACTORD, "--check", "-c", world.dir / "c.conf"]
+        words = ["env", f"OCF_ROOT={world.dir}", ACTORD, "--check", "-t", "local:", "-c", world.dir / "c.conf"]
         done = subprocess.run(words, capture_output=True, text=True, timeout=deadline(5), check=False)
         check(done.returncode == 0 and re.findall("service: ocf (.*?);", done.stderr) == warnings, done)
 
@@ -510,7 +510,7 @@ def serve_refuses_wrong_blocks(world: World) -> None:
         words = [*host.prefix, *map(str, command), "-c", str(file)]
         return subprocess.run(words, capture_output=True, text=True, timeout=deadline(5), check=False)
 
-    right = 'group g { service { vip = "10.77.0.99/24" } }\n'
+    right = 'transport = "local:" group g { service { vip = "10.77.0.99/24" } }\n'
     done = run(right, ACTORD, "--check")
     check(done.returncode == 0 and "service: vip 10.77.0.99/24" in done.stdout, done)
     for lines, words in (
@@ -537,3 +537,54 @@ def serve_refuses_wrong_blocks(world: World) -> None:
         check(done.returncode == 2 and "other users can write" in done.stderr, done)
     done = run('key-file = "${ONLY_THE_AGENT_HAS_THIS}"\n' + right, ACTORD, "--print-services")
     check(done.returncode == 0 and "10.77.0.99/24" in done.stdout, done)
+
+
+def disk(device: str, more: str = "") -> str:
+    return f'ocf disk {{ agent = "test:Filesystem" params = {{ "device={device}" }} timeout = 40 {more} }}'
+
+
+@case(seconds=60, timing=STEADY)
+def serve_waits_for_a_disk(world: World) -> None:
+    """A successor waits for the disk's stop timeout, but not at the first start, after a move or after a clean exit."""
+    pair = Pair(world, disk("/dev/sdb1"))
+    first, second = pair.first, pair.second
+    pair.await_log((first, ["start:disk"], 0), seconds=3)
+    pair.hand_over()
+    pair.await_log((first, ["stop:disk"], 0), (second, ["start:disk"], 0), seconds=3)
+    pair.agents[second].terminate()
+    pair.await_log((second, ["stop:disk"], 0), (first, ["start:disk"], 0), seconds=3)
+
+    pair.agents[second].wait(5)
+    prefix = ("env", f"OCF_ROOT={pair.ocf_root}")
+    standby = start_agent(world, second, "-c", str(world.dir / f"{second}.conf"), prefix=prefix)
+    world.wait("a standby", 20, lambda: ctl(standby, "check").returncode == 0)
+    frozen = pair.agents[first].freeze()
+    world.wait("the cause", 10, lambda: "waits 40 s" in ctl(standby, "check").stdout)
+    pair.await_log((first, ["stop:disk"], 0), (second, ["start:disk"], 0), seconds=45)
+    check(now() - frozen > 40, f"the disk is mounted after {now() - frozen:.1f} s")
+
+
+@case(seconds=2)
+def serve_waits_only_for_unfenced_block_devices(world: World) -> None:
+    """`--check` adds the wait to the bounds, unless the disk is `fenced` or no block device."""
+    agent = world.dir / "resource.d/test/Filesystem"
+    subprocess.run(["install", "-D", "/dev/stdin", agent], input=b"#!/bin/sh\nexit 3\n", check=True)
+    config = world.dir / "disk.conf"
+    config.touch(0o644)
+    waiting = [disk("/dev/sdb1"), disk("UUID=1234"), disk("-L data")]
+    for resource in [*waiting, disk("/dev/sdb1", "fenced = true"), disk("nas:/data"), disk("/srv")]:
+        config.write_text(f"transport = 'local:'\ngroup g {{ service {{ {resource} }} }}\n")
+        command = ["env", f"OCF_ROOT={world.dir}", ACTORD, "--check", "-c", config]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        check(done.returncode == 0 and ("include 40 s" in done.stdout) == (resource in waiting), done)
+
+
+@case(seconds=1)
+def serve_needs_a_transport(world: World) -> None:
+    """Without one, each host would be a group of its own, and run the service."""
+    config = world.dir / "alone.conf"
+    config.touch(0o644)
+    config.write_text("group g { service { exec = /bin/true } }\n")
+    for options, status in ((), 2), (("--check",), 2), (("--check", "-t", "local:"), 0):
+        done = subprocess.run([ACTORD, "-c", config, *options], capture_output=True, text=True, timeout=5, check=False)
+        check(done.returncode == status and (status == 0 or "needs `transport`" in done.stderr), done)

@@ -81,3 +81,67 @@ TEST(a_command_that_outlives_its_kill_is_stuck)
         ck_assert_int_eq(sequence_find_stuck(&sequence, second * NS_PER_S), second < 31 ? -1 : 0);
     }
 }
+
+// --- Disks ---------------------------------------------------------------------------------------
+
+static void follow_a_leader_with_disks(void)
+{
+    state = (struct succession){.unmount_ns = 60 * NS_PER_S};
+    step(SUCCESSION_OTHER_LEADER, 10);
+}
+
+static bool waits_as_leader(uint64_t epoch)
+{
+    step(SUCCESSION_STEADY, epoch);
+    return succession_must_wait(&state, now_ns);
+}
+
+FIXTURE(.set_up = follow_a_leader_with_disks);
+CASE("L12: disks");
+
+TEST(successor_waits_for_the_stop_timeout)
+{
+    ck_assert(waits_as_leader(11));
+    ck_assert(succession_must_wait(&state, now_ns + 59 * NS_PER_S));
+    ck_assert(!succession_must_wait(&state, now_ns + 60 * NS_PER_S));
+}
+
+TEST(report_does_not_cover_a_later_leader)
+{
+    step(SUCCESSION_UNMOUNTED, 10);
+    step(SUCCESSION_OTHER_LEADER, 11);
+    ck_assert(waits_as_leader(12));
+}
+
+TEST(old_report_does_not_count)
+{
+    step(SUCCESSION_UNMOUNTED, 10);
+    now_ns += 7 * NS_PER_S;
+    ck_assert(waits_as_leader(11));
+}
+
+TEST(leader_that_still_waits_offers_no_disks)
+{
+    ck_assert(waits_as_leader(11));
+    step(SUCCESSION_UNSTEADY, 11);
+    ck_assert(!succession_offer_disks(&state, false, now_ns));
+}
+
+TEST(disks_are_offered_only_unmounted_and_under_the_lease)
+{
+    step(SUCCESSION_UNMOUNTED, 10);
+    ck_assert(!waits_as_leader(11));
+    step(SUCCESSION_UNSTEADY, 11);
+    ck_assert(!succession_offer_disks(&state, true, now_ns));
+    ck_assert(!succession_offer_disks(&state, false, now_ns + 3 * NS_PER_S));
+    ck_assert(succession_offer_disks(&state, false, now_ns));
+}
+
+TEST(leader_does_not_wait_for_itself_after_an_outage)
+{
+    step(SUCCESSION_UNMOUNTED, 10);
+    ck_assert(!waits_as_leader(11));
+    step(SUCCESSION_UNSTEADY, 11);
+    now_ns += 50 * NS_PER_S;
+    ck_assert(!waits_as_leader(12));
+}

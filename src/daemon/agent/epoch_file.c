@@ -130,6 +130,11 @@ void epoch_file_store(const struct agent_group *group)
     }
 }
 
+uint64_t epoch_file_stored(const struct agent_group *group)
+{
+    return file_of(group)->stored;
+}
+
 enum stored_record_state epoch_file_state(const struct agent_group *group)
 {
     const struct stored_record record = {.file = file_of(group)->writer};

@@ -8,6 +8,9 @@
 // Starts to write the epoch, also if an earlier write of it has failed.
 void epoch_file_store(const struct agent_group *group);
 
+// Returns the epoch that was last read or written, or 0.
+uint64_t epoch_file_stored(const struct agent_group *group);
+
 // Returns the outcome of the last write, or STORED_RECORD_ON_DISK if there was none.
 enum stored_record_state epoch_file_state(const struct agent_group *group);
 

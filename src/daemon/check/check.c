@@ -94,7 +94,7 @@ static void print_group(const struct settings *settings, const struct group_sett
         actor_config_set_never(group->config, true); // for the times of a leave
     }
     if (watchdog_ns > 0) {
-        printf("  the first two bounds include %g s for the old leader's watchdog\n",
+        printf("  the first two bounds include %g s for the old leader's watchdog or disks\n",
                seconds(watchdog_ns));
     }
     if (has_leader && voters == 0) {

@@ -14,12 +14,13 @@
 #define REPORT_LIFE_NS (10 * NS_PER_S)
 #define LIST_LIFE_NS (25 * NS_PER_S) // of a report that has only the list of resources
 #define HOLD_MAX_NS (86400 * NS_PER_S)
+#define UNMOUNT_MAX_S 86400
 #define FAILURE_LIFE_NS (10 * NS_PER_MINUTE)
 
 enum { RESOURCES_MAX = 64, KIND_MAX_BYTES = 16, NAME_MAX_BYTES = 128, DIGEST_DIGITS = 8 };
 
 // These sentences are part of the protocol.
-#define PENDING_WATCHDOG "for any previous leader's watchdog"
+#define PENDING_PREDECESSOR "for any previous leader's "
 static const char *const obstacles[OBSTACLES] = {
     [OBSTACLE_NEVER_LEADS] = "it is configured not to lead",
     [OBSTACLE_DISABLED] = "it is disabled",
@@ -130,6 +131,8 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
     state->watchdog_s = number_of(report, "watchdog", WATCHDOG_TIMEOUT_MAX_S);
     if (resources == NULL && json_is_boolean(json_object_get(report, "active"))) {
         state->is_active = json_is_true(json_object_get(report, "active"));
+        double unmount_s = json_number_value(json_object_get(report, "unmount"));
+        state->succession.unmount_ns = (int64_t)(MAX(0, MIN(unmount_s, UNMOUNT_MAX_S)) * 1e9);
         state->is_up = false; // the last list is that of an earlier run
         return true;
     }
@@ -243,8 +246,10 @@ struct condition service_state_condition(const struct service_state *state,
     condition.watchdog_s = state->watchdog_s;
     if (condition.is_starting && succession_must_wait(&state->succession, context->now_ns)) {
         condition.awaits_watchdog = true;
-        snprintf(condition.pending, CONDITION_TEXT_MAX, "the start waits %g s " PENDING_WATCHDOG,
-                 (double)watchdog_wait_ns(state->succession.timeout_s) / 1e9);
+        snprintf(condition.pending, CONDITION_TEXT_MAX,
+                 "the start waits %g s " PENDING_PREDECESSOR "%s",
+                 (double)succession_wait_ns(&state->succession) / 1e9,
+                 state->succession.timeout_s > 0 ? "watchdog" : "disks");
     }
     if (!is_reported && state->resources != NULL && context->runners.servers > 0) {
         snprintf(has_role ? condition.pending : condition.unready, CONDITION_TEXT_MAX,
@@ -394,7 +399,7 @@ struct condition condition_read(const json_t *object)
     read_text(object, "stuck", condition.stuck);
     read_text(object, "pending", condition.pending);
     read_text(object, "unready", condition.unready);
-    condition.awaits_watchdog = strstr(condition.pending, PENDING_WATCHDOG) != NULL;
+    condition.awaits_watchdog = strstr(condition.pending, PENDING_PREDECESSOR) != NULL;
     for (enum obstacle kind = OBSTACLE_NEVER_LEADS; kind < OBSTACLES; kind++) {
         if (strcmp(condition.obstacle, obstacles[kind]) == 0) {
             condition.obstacle_kind = kind;

@@ -14,7 +14,7 @@ static void find_mistakes(const struct settings *settings, const struct group_se
 
 static void add_takeover_wait(const struct settings *settings, const char *group, int64_t *wait_ns)
 {
-    *wait_ns += services_watchdog_wait_ns(settings, group);
+    *wait_ns += services_takeover_wait_ns(settings, group);
 }
 
 static const struct settings_review review = {.check = services_check,

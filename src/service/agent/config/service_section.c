@@ -61,8 +61,8 @@ static void record_lines(cfg_opt_t *options)
 
 cfg_opt_t service_section_option(void)
 {
-    static cfg_opt_t ocf[] = {TEXT_KEY("agent"), LIST_KEY("params"), TEXT_KEY("interval"),
-                              TEXT_KEY("timeout"), CFG_END()};
+    static cfg_opt_t ocf[] = {TEXT_KEY("agent"),   LIST_KEY("params"), TEXT_KEY("interval"),
+                              TEXT_KEY("timeout"), TEXT_KEY("fenced"), CFG_END()};
     static cfg_opt_t check[] = {LIST_KEY("exec"),    TEXT_KEY("http"), TEXT_KEY("interval"),
                                 TEXT_KEY("timeout"), TEXT_KEY("fall"), CFG_END()};
     static cfg_opt_t ready[] = {LIST_KEY("exec"), TEXT_KEY("http"), TEXT_KEY("interval"),
@@ -103,7 +103,7 @@ const char *service_section_keys(const char *name)
                ? "vip, device, vip-after, ocf, container, engine, unit, "
                  "exec, shards, user, check, ready, watchdog, compare, "
                  "compare-arguments, compare-hosts, wait-for-all, startup, grace"
-           : strcmp(name, "ocf") == 0      ? "agent, params, interval, timeout"
+           : strcmp(name, "ocf") == 0      ? "agent, params, interval, timeout, fenced"
            : strcmp(name, "watchdog") == 0 ? "device, timeout"
            : strcmp(name, "ready") == 0    ? "exec, http, interval, timeout"
                                            : NULL;
@@ -274,12 +274,13 @@ static void add_ocf(struct builder *builder, cfg_t *ocf)
                printable_text(name).text);
     }
     // Without `timeout`, --print-services fills "timeouts" from the agent's meta-data.
-    add_resource(builder, json_pack("{s:s, s:s, s:s%, s:s, s:o, s:f, s:f, s:o*}", "kind", "ocf",
-                                    "name", name, "provider", agent, len, "type", type, "params",
-                                    parameters_of(builder, ocf), "interval",
+    add_resource(builder, json_pack("{s:s, s:s, s:s%, s:s, s:o, s:f, s:f, s:o*, s:b}", "kind",
+                                    "ocf", "name", name, "provider", agent, len, "type", type,
+                                    "params", parameters_of(builder, ocf), "interval",
                                     seconds_of(builder, ocf, "interval", 0.1, 10), "timeout",
                                     seconds_of(builder, ocf, "timeout", 0.1, 60), "timeouts",
-                                    text_of(ocf, "timeout") == NULL ? json_object() : NULL));
+                                    text_of(ocf, "timeout") == NULL ? json_object() : NULL,
+                                    "fenced", switch_of(builder, ocf, "fenced", false)));
 }
 
 static void add_container(struct builder *builder, const char *name, const char *engine)

@@ -20,6 +20,7 @@
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 // The directories of systemd.unit(5). The agent reads them itself, because a call of systemctl
@@ -281,6 +282,62 @@ static void apply_metadata(const json_t *resource, const char *where, struct dia
     json_decref(metadata);
 }
 
+// The parameter is a path, or the options with which mount(8) finds a device.
+static bool is_block_device(const char *device)
+{
+    static const char *const prefixes[] = {"/dev/", "-U",     "-L",        "--uuid",    "--label",
+                                           "UUID=", "LABEL=", "PARTUUID=", "PARTLABEL="};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
+        if (strncmp(device, prefixes[i], strlen(prefixes[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_unfenced_disk(const json_t *service, const json_t *resource)
+{
+    if (!is_kind(resource, "ocf") || strcmp(text_of(resource, "type"), "Filesystem") != 0) {
+        return false;
+    }
+    if (watchdog_number(service, "device") >= 0 ||
+        json_is_true(json_object_get(resource, "fenced"))) {
+        return false;
+    }
+    const char *device = text_of(json_object_get(resource, "params"), "device");
+    return device != NULL && is_block_device(device);
+}
+
+// Returns how many seconds a former leader may need to unmount its disks, one after another (rule
+// L12). Call after apply_metadata().
+static double unmount_s(const json_t *service)
+{
+    const json_t *resources = json_object_get(service, "resources");
+    double sum_s = 0;
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        const json_t *resource = json_array_get(resources, i);
+        if (is_unfenced_disk(service, resource)) {
+            const json_t *advertised =
+                json_object_get(json_object_get(resource, "timeouts"), "stop");
+            sum_s += MAX(json_number_value(json_object_get(resource, "timeout")),
+                         json_number_value(advertised));
+        }
+    }
+    return sum_s;
+}
+
+// Replaces `fenced` by the resulting time, so that a change of it restarts no resource.
+static void add_unmount_time(json_t *service)
+{
+    const json_t *resources = json_object_get(service, "resources");
+    if (unmount_s(service) > 0) {
+        json_object_set_new(service, "unmount", json_real(unmount_s(service)));
+    }
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        json_object_del(json_array_get(resources, i), "fenced");
+    }
+}
+
 static void check_restart_policy(const json_t *resource, const char *where,
                                  struct diagnostics *warnings)
 {
@@ -319,23 +376,35 @@ static void check_fencing(const json_t *service, const struct raw_value *section
                         device);
     }
     for (size_t i = 0; device < 0 && i < json_array_size(resources); i++) {
-        if (is_kind(json_array_get(resources, i), "ocf")) {
+        const json_t *resource = json_array_get(resources, i);
+        if (is_kind(resource, "ocf") && !is_unfenced_disk(service, resource) &&
+            !json_is_true(json_object_get(resource, "fenced"))) {
             diagnostics_add(warnings, origin_of(section, i).text,
                             "after a lost lease, ocf %s is only asked to stop, and may be active "
                             "on two hosts; add a watchdog if that can damage data",
-                            text_of(json_array_get(resources, i), "name"));
+                            text_of(resource, "name"));
             return;
         }
     }
 }
 
-int64_t services_watchdog_wait_ns(const struct settings *settings, const char *group)
+int64_t services_takeover_wait_ns(const struct settings *settings, const char *group)
 {
     json_t *service = load(raw_values_service_of(settings->raw_values, group));
     int timeout_s = watchdog_number(service, "timeout");
     int device = watchdog_number(service, "device");
+    const json_t *resources = json_object_get(service, "resources");
+    struct diagnostics ignored = {0}; // services_inspect() reports them
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        if (is_unfenced_disk(service, json_array_get(resources, i))) {
+            apply_metadata(json_array_get(resources, i), "", &ignored);
+        }
+    }
+    int64_t unmount_ns = (int64_t)(unmount_s(service) * 1e9);
+    diagnostics_clear(&ignored);
     json_decref(service);
-    return timeout_s > 0 ? watchdog_wait_ns(watchdog_device_reset_s(device, timeout_s)) : 0;
+    return timeout_s > 0 ? watchdog_wait_ns(watchdog_device_reset_s(device, timeout_s))
+                         : unmount_ns;
 }
 
 void services_inspect(const struct settings *settings, struct diagnostics *warnings)
@@ -562,6 +631,7 @@ void services_print(const struct settings *settings, struct diagnostics *errors)
              j++) {
             apply_metadata(json_array_get(resources, j), origin_of(section, j).text, &warnings);
         }
+        add_unmount_time(service);
         if (lacks.count > 0) {
             json_object_set_new(problems, raw_values->group[i], json_string(lacks.lines[0]));
         }

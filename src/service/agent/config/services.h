@@ -16,8 +16,8 @@ void services_check(const struct settings *settings, const struct settings *runn
 // therefore blocks.
 void services_inspect(const struct settings *settings, struct diagnostics *warnings);
 
-// Returns how long a successor waits for the watchdog of the group's service, or 0 without one.
-int64_t services_watchdog_wait_ns(const struct settings *settings, const char *group);
+// Returns how long a successor waits for the watchdog or the disks of the group's service, or 0.
+int64_t services_takeover_wait_ns(const struct settings *settings, const char *group);
 
 // Prints one line for each resource of the group's service.
 void services_describe(const struct settings *settings, const char *group);

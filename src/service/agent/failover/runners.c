@@ -687,13 +687,11 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     int responded = parse_failures(payload, len, response_prefix);
     struct announcement status;
     (void)self;
-    json_t *heir = runners_json_parse(payload, len, CLEAN_STOP_PREFIX);
-    if (heir != NULL) {
-        step_succession(group,
-                        (struct succession_input){SUCCESSION_CLEAN_STOP,
-                                                  .epoch = (uint64_t)json_integer_value(heir)});
-        json_decref(heir);
-    } else if (queried >= 0) {
+    if (state_of(group) != NULL &&
+        clean_stop_message(group, &state_of(group)->service, payload, len)) {
+        return;
+    }
+    if (queried >= 0) {
         notify(group, (struct placer_input){PLACER_QUERY, .failures = queried});
     } else if (responded >= 0) {
         notify(group,

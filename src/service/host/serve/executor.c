@@ -234,6 +234,7 @@ void executor_update(struct executor *executor)
     sequence->grace_ns = (int64_t)(json_number_value(json_object_get(definition, "grace")) * 1e9);
     sequence->startup_ns =
         (int64_t)(json_number_value(json_object_get(definition, "startup")) * 1e9);
+    executor->unmount_s = json_number_value(json_object_get(definition, "unmount"));
     int device = 0, timeout_s = 0;
     json_unpack(definition, "{s:{s:i, s:i}}", "watchdog", "device", &device, "timeout", &timeout_s);
     watchdog_configure(&executor->watchdog, executor->service->name, device, timeout_s);

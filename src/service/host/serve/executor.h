@@ -14,6 +14,7 @@ struct executor {
     struct resource *resources; // one for each item of the sequence
     struct sequence sequence;
     struct watchdog watchdog;
+    double unmount_s;      // how long a former leader may need for its disks (rule L12)
     unsigned version;      // of the service's definition
     int64_t epoch;         // with which the command was defined
     bool defers_resources; // executor_update() applies all but the list of resources

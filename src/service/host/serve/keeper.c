@@ -78,7 +78,7 @@ static int keep(const void *context)
             executor_update(&executor);
         }
         if (executor.version != 0 && !service->is_admitted) {
-            service->is_admitted = resource_report_activity(service, &executor.watchdog, true);
+            service->is_admitted = resource_report_activity(&executor, true);
             begun_ns = service->is_admitted ? clock_boottime_ns() : begun_ns; // poll fast again
         }
         int64_t now_ns = clock_boottime_ns();
@@ -103,7 +103,7 @@ static int keep(const void *context)
         service->is_stopped = true;
         watchdog_disarm(&executor.watchdog);
         wake_standby(&executor);
-        resource_report_activity(service, &executor.watchdog, false);
+        resource_report_activity(&executor, false);
     }
     executor_close(&executor);
     return executor.sequence.has_failed ? 1 : 0;

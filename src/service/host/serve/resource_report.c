@@ -60,14 +60,15 @@ static json_t *request(const struct agent *to, json_t *body)
     return response;
 }
 
-bool resource_report_activity(const struct service *service, const struct watchdog *watchdog,
-                              bool is_active)
+bool resource_report_activity(const struct executor *executor, bool is_active)
 {
+    const struct service *service = executor->service;
+    const struct watchdog *watchdog = &executor->watchdog;
     if (service->agent == NULL) {
         return true;
     }
-    json_t *body =
-        json_pack("{s:b, s:i}", "active", is_active, "watchdog", watchdog_timeout_s(watchdog));
+    json_t *body = json_pack("{s:b, s:i, s:f}", "active", is_active, "watchdog",
+                             watchdog_timeout_s(watchdog), "unmount", executor->unmount_s);
     struct feeder_slot *slot = watchdog->slot;
     if (slot != NULL && !slot->has_reported_reset && watchdog->table->last_reset[0] != '\0') {
         json_object_set_new(body, "reset", service_plain_text(watchdog->table->last_reset));

@@ -4,8 +4,8 @@
 #define SERVICE_HOST_SERVE_RESOURCE_REPORT_H
 
 #include "ctl/client/http_request.h"
+#include "executor.h"
 #include "inspection.h"
-#include "service/host/watchdog/watchdog.h"
 
 // Zero-initialize before use.
 struct resource_report {
@@ -22,8 +22,7 @@ void resource_report_update(struct resource_report *report, struct service *serv
 // Tells the agent whether a resource may be active, for which it keeps the role even if `serve` is
 // killed. Call only under LOCK_RESOURCES, which orders these reports. Returns false to be repeated,
 // also while this host must not start. Passes the end of the lease to the watchdog.
-bool resource_report_activity(const struct service *service, const struct watchdog *watchdog,
-                              bool is_active);
+bool resource_report_activity(const struct executor *executor, bool is_active);
 
 // Withdraws the report.
 void resource_report_end(const struct agent *agent);

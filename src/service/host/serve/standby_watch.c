@@ -99,7 +99,7 @@ static void confirm_stop(struct watch *watch)
         guardian_dismiss(&service->leading[i]);
     }
     watchdog_disarm(watchdog);
-    watch->has_confirmed = resource_report_activity(service, watchdog, false);
+    watch->has_confirmed = resource_report_activity(&watch->executor, false);
 }
 
 // The operator may have started a resource since its last probe (rule G5).
@@ -225,7 +225,7 @@ static void follow_lease(struct watch *watch)
     } else if (watchdog_is_armed(watchdog) && clock_boottime_ns() >= watch->renew_ns) {
         watch->renew_ns = clock_boottime_ns() + RENEW_NS;
         watch->has_confirmed = false;
-        resource_report_activity(service, watchdog, true);
+        resource_report_activity(&watch->executor, true);
     }
 }
 
