@@ -262,8 +262,9 @@ static const struct option_row options[] = {
     {"config", "FILE", "the agent's file; default: /etc/actord/actord.conf", FIELD(config), NULL,
      "serve", 'c'},
     {"grace", "S",
-     "seconds from SIGTERM to SIGKILL at a graceful stop, 0 to 86400; default: a gap (unit: 90)", 0,
-     set_grace, "run, lock, unit", 0},
+     "seconds from SIGTERM to SIGKILL at a graceful stop, 0 to 86400; default: 8 or a gap (unit: "
+     "90)",
+     0, set_grace, "run, lock, unit", 0},
 };
 
 enum { OPTIONS = sizeof options / sizeof *options, FIRST = 256 };

@@ -239,6 +239,44 @@ TEST(the_grace_is_a_gap_unless_it_is_given)
     ck_assert_int_eq(ck_directive(1000, DIRECTIVE_START).deadline.grace_ns, ns(1500));
 }
 
+static const struct {
+    const char *end;
+    bool is_retained;
+    int64_t grace_ms;
+} ends[] = {
+    {"{\"event\": \"unsteady\", \"reason\": \"handover\"}", true, 8000},
+    {"{\"event\": \"unsteady\", \"reason\": \"disabled\"}", true, 8000},
+    {"{\"event\": \"unsteady\", \"reason\": \"stop\"}", true, 8000},
+    {"{\"event\": \"unsteady\", \"reason\": \"handover\"}", false, 1500},
+    {"{\"event\": \"unsteady\", \"reason\": \"handover\", \"by\": \"b\"}", true, 1500},
+    {"{\"event\": \"unsteady\", \"reason\": \"link\"}", true, 1500},
+};
+
+TEST(default_grace_is_long_only_if_the_successor_waits, .loops = sizeof ends / sizeof *ends)
+{
+    duty.grace_ns = -1;
+    tell("{\"event\": \"steady\", \"until\": 10, \"notice\": 3}");
+    ck_assert_int_eq(ck_directive(0, DIRECTIVE_START).deadline.notice_ns, ns(1500));
+    tell(ends[_i].end);
+    ck_directive(0, DIRECTIVE_STOP);
+    if (ends[_i].is_retained) {
+        tell("{\"event\": \"stopping\", \"until\": 10}");
+    }
+    role_control_next(&duty, &role, 0);
+    ck_assert_int_eq(duty.deadline.grace_ns, ns(ends[_i].grace_ms));
+}
+
+TEST(rival_shortens_the_default_grace_of_a_leaving_runner)
+{
+    duty.grace_ns = -1;
+    hold_until(10000);
+    ck_directive(0, DIRECTIVE_START);
+    duty.is_leaving = true;
+    ck_assert_int_eq(ck_directive(0, DIRECTIVE_STOP).deadline.grace_ns, ns(8000));
+    tell("{\"event\": \"unsteady\", \"reason\": \"handover\", \"by\": \"b\"}");
+    ck_assert_int_eq(ck_directive(0, DIRECTIVE_RENEW).deadline.grace_ns, ns(1500));
+}
+
 TEST(the_grace_of_a_turn_comes_before_its_end)
 {
     role.kind = ROLE_TURN;

@@ -190,6 +190,7 @@ class UnsteadyEvent(Event):
     reason: str
     term: int = 0
     epoch: int = 0
+    by: Optional[str] = None
 
 
 @dataclasses.dataclass(frozen=True)

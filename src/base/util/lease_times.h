@@ -12,6 +12,14 @@ enum { LEASE_MARGIN_DIVISOR = 50 };
 // The default lease of a command and of a program, where the cycle and the gap allow it.
 #define LEASE_DEFAULT_NS INT64_C(10000000000)
 
+// Returns a command's default grace in a stop for which the successor waits. It leaves time to
+// hand over within the 10 s that container engines allow.
+static inline int64_t lease_planned_grace_ns(int64_t gap_ns)
+{
+    const int64_t least_ns = INT64_C(8000000000);
+    return gap_ns > least_ns ? gap_ns : least_ns;
+}
+
 static inline int64_t lease_less_margin_ns(int64_t lease_ns)
 {
     return lease_ns - lease_ns / LEASE_MARGIN_DIVISOR;

@@ -10,7 +10,7 @@
 enum directive_type {
     DIRECTIVE_NONE,
     DIRECTIVE_START, // start the command; sent only while it is not running
-    DIRECTIVE_RENEW, // the command's deadline has moved, earlier or later
+    DIRECTIVE_RENEW, // the command's deadline or grace has changed
     DIRECTIVE_STOP,  // send SIGTERM, and SIGKILL after the grace period
     DIRECTIVE_KILL   // send SIGKILL now; the only directive without a deadline
 };

@@ -2,6 +2,7 @@
 // Tracks this node's leadership or lock from the agent's events, and decides when to start the
 // command, extend its deadline or stop it.
 #include "role.h"
+#include "base/util/lease_times.h"
 #include "base/util/time_units.h"
 
 #include <jansson.h>
@@ -37,7 +38,9 @@ static void apply_state(struct role *role, const json_t *event, int64_t now_ns)
     int64_t until_ns = time_of(group, role->kind == ROLE_TURN ? "until" : "steady_until");
     int64_t gap_ns = time_of(json_object_get(group, "parameters"), "gap");
     (void)now_ns;
-    snprintf(role->group, sizeof role->group, "%s", name != NULL ? name : "");
+    if (name != NULL) { // an agent that is stopping lists no group
+        snprintf(role->group, sizeof role->group, "%s", name);
+    }
     role->is_strict = json_is_object(json_object_get(group, "strict"));
     role->is_held = until_ns != 0;
     role->until_ns = role->is_held ? until_ns : role->until_ns;
@@ -74,11 +77,26 @@ static void begin(struct role *role, const json_t *event, int64_t now_ns)
     apply_slot(role, event, now_ns);
 }
 
-static void end(struct role *role, const json_t *event, int64_t now_ns)
+static bool has_reason(const json_t *event, const char *wanted)
 {
     const char *reason = json_string_value(json_object_get(event, "reason"));
-    bool agent_stops = reason != NULL && strcmp(reason, "stop") == 0;
+    return reason != NULL && strcmp(reason, wanted) == 0;
+}
+
+static bool is_planned_end(const json_t *event)
+{
+    if (json_is_string(json_object_get(event, "by"))) {
+        return false;
+    }
+    return has_reason(event, "handover") || has_reason(event, "disabled") ||
+           has_reason(event, "stop");
+}
+
+static void end(struct role *role, const json_t *event, int64_t now_ns)
+{
+    bool agent_stops = has_reason(event, "stop");
     role->is_held = role->is_retained = false;
+    role->is_lost = !is_planned_end(event);
     // Another node can get a released lock at once, so the command must die now. The exception is
     // an agent that is stopping: it lets the lock expire instead, so the existing deadline still
     // holds.
@@ -194,6 +212,17 @@ bool role_shares_clock(const json_t *response, int64_t requested_ns, int64_t now
 
 // --- Orders for the supervisor -------------------------------------------------------------------
 
+// Whether the agent makes the successor wait for a command that is stopped now (rule L7).
+static bool is_awaited(const struct role *role)
+{
+    if (role->kind != ROLE_STEADY) {
+        return false;
+    }
+    return role->is_held || (role->is_retained && !role->is_lost);
+}
+
+// Until the runner orders a stop, the default grace is the gap. That is what the supervisor grants
+// when it stops the command by itself, as in an outage.
 static struct deadline deadline_of(const struct role_control *control, const struct role *role)
 {
     struct deadline deadline = {.until_ns = role->until_ns,
@@ -209,6 +238,10 @@ static struct deadline deadline_of(const struct role_control *control, const str
     } else {
         // A longer notice would stop the command before an ordinary renewal (rule L9).
         deadline.notice_ns = MIN(deadline.grace_ns, role->notice_ns);
+    }
+
+    if (control->grace_ns < 0 && control->is_ending && is_awaited(role)) {
+        deadline.grace_ns = lease_planned_grace_ns(role->gap_ns);
     }
     return deadline;
 }
@@ -242,7 +275,9 @@ struct directive role_control_next(struct role_control *control, const struct ro
     } else if (!control->is_ending && (!may_run || is_stale)) {
         directive.kind = DIRECTIVE_STOP;
         control->is_ending = true;
-    } else if (role->until_ns != control->deadline.until_ns) {
+        directive.deadline = deadline_of(control, role);
+    } else if (role->until_ns != control->deadline.until_ns ||
+               directive.deadline.grace_ns != control->deadline.grace_ns) {
         directive.kind = DIRECTIVE_RENEW;
     }
     if (directive.kind != DIRECTIVE_NONE) {

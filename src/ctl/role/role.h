@@ -11,7 +11,7 @@
 
 struct json_t;
 
-enum role_type { ROLE_STEADY, ROLE_TURN, ROLE_LOCK };
+enum role_type { ROLE_STEADY, ROLE_TURN, ROLE_LOCK, ROLE_SHARD };
 
 // The state of this node's leadership or lock. Zero-initialize, then set `kind` and, for a lock,
 // `gap_ns`. Points in time are on CLOCK_BOOTTIME.
@@ -21,6 +21,7 @@ struct role {
     bool is_strict;    // the group uses Raft
     bool is_held;      // this node currently has the leadership or lock
     bool is_retained;  // the leadership has ended, but the agent keeps the lease for the command
+    bool is_lost;      // the leadership has ended in an outage, or another node leads already
     int64_t until_ns;  // the command must be dead by this time; kept after the role has ended
     int64_t gap_ns;    // the group's gap
     int64_t span_ns;   // longest remaining lease time seen in any event; 0: no event yet
@@ -52,7 +53,7 @@ int64_t role_gap_ns(const struct role *role);
 bool role_shares_clock(const struct json_t *response, int64_t requested_ns, int64_t now_ns);
 
 struct role_control {
-    int64_t grace_ns;         // time from SIGTERM to SIGKILL; negative: use the group's --gap
+    int64_t grace_ns;         // time from SIGTERM to SIGKILL; negative: the default
     bool is_leaving;          // actorctl is exiting, so the command must stop
     bool is_restarting;       // the command must stop, and starts again once this is cleared
     bool is_running;          // the command or one of its descendants is alive

@@ -9,6 +9,7 @@
 #include "process_tree.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
@@ -31,7 +32,8 @@ struct watch {
     sigset_t signals; // the signal mask that the command inherits
     // The socket to the parent process, a signalfd for SIGCHLD, and a timerfd for the deadline.
     int runner, children, timer_fd;
-    int held; // agent connection, kept open while the command runs; or -1
+    int tether[2]; // see open_tether()
+    int held;      // agent connection, kept open while the command runs; or -1
     // Since the agent connection or the runner was lost, no directive extends the deadline beyond
     // this.
     int64_t limit_ns;
@@ -80,12 +82,36 @@ static void set_environment(const struct watch *watch)
     }
 }
 
+// Opens a socket pair that only the supervisor holds. When that dies, the kernel closes one end,
+// and the other sends SIGKILL to its owner. Both are armed, because either may be closed first.
+static bool open_tether(int ends[2])
+{
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
+        return false;
+    }
+    for (int i = 0; i < 2; i++) {
+        fcntl(ends[i], F_SETSIG, SIGKILL);
+        fcntl(ends[i], F_SETFL, O_ASYNC);
+    }
+    return true;
+}
+
+// Makes the caller's process group the owner of the tether.
+static void attach_to_tether(const int ends[2])
+{
+    for (int i = 0; i < 2; i++) {
+        fcntl(ends[i], F_SETOWN, -getpid());
+        close(ends[i]);
+    }
+}
+
 // Runs the task in the forked child. The child itself sends its pid to the main actorctl process,
 // which can then kill it even if the supervisor freezes right after fork().
 static _Noreturn void become_command(const struct watch *watch, pid_t supervisor)
 {
     setsid();
     prctl(PR_SET_PDEATHSIG, SIGKILL);
+    attach_to_tether(watch->tether);
     cgroup_enter(watch->cgroup);
     set_environment(watch);
     if (getppid() != supervisor || clock_boottime_ns() >= deadline_term_ns(&watch->deadline)) {
@@ -269,6 +295,10 @@ static void execute_directive(struct watch *watch, const struct directive *direc
         watch->deadline.until_ns = MIN(directive->deadline.until_ns, watch->limit_ns);
         watch->deadline.gap_ns = directive->deadline.gap_ns;
         watch->deadline.notice_ns = directive->deadline.notice_ns;
+        // A grace that DIRECTIVE_KILL or reap() has cut stays short.
+        if (watch->deadline.grace_ns != 0 && !watch->task->stops_descendants) {
+            watch->deadline.grace_ns = directive->deadline.grace_ns;
+        }
     }
     if (directive->kind != DIRECTIVE_RENEW && watch->is_busy) {
         terminate(watch);
@@ -380,7 +410,7 @@ static _Noreturn void supervise(int runner, const struct task *task, struct cgro
     sigaddset(&child, SIGCHLD);
     watch.children = signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK);
     watch.timer_fd = timer_open(CLOCK_BOOTTIME);
-    if (watch.children >= 0 && watch.timer_fd >= 0) {
+    if (watch.children >= 0 && watch.timer_fd >= 0 && open_tether(watch.tether)) {
         run_loop(&watch);
     }
     cgroup_remove(cgroup);

@@ -64,6 +64,7 @@ const struct event_field event_fields[] = {
      IN(LINK_UP) | IN(LINK_DOWN) | IN(UNTAG) | IN(JOIN) | IN(LEAVE) | IN(UNSTEADY) |
          IN(TRANSPORT_DOWN) | IN(STRICT_FAILED) | IN(LOCK) | IN(UNLOCK) | IN(UNSHARD),
      0},
+    {"by", FIELD_TEXT, AT(by), IN(UNSTEADY), FIELD_ALIAS | FIELD_OPTIONAL},
     {"ends", FIELD_SECONDS, AT(ends_ns), IN(TAG) | IN(RENEW), FIELD_OPTIONAL},
     {"notice", FIELD_DURATION, AT(notice_ns), IN(STEADY), FIELD_OPTIONAL},
     {"reason", FIELD_TEXT, AT(reason), IN(RENEW), FIELD_ALIAS | FIELD_OPTIONAL},

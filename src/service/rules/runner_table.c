@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "runner_table.h"
+#include "base/util/lease_times.h"
 #include "base/util/time_units.h"
 
 #include <stddef.h>
@@ -88,7 +89,10 @@ void runner_table_disconnect(struct runner_entry *runner, const struct group_vie
 
 static int64_t grace_ns(const struct runner_entry *runner, const struct group_view *group)
 {
-    return runner->grace_ns >= 0 ? runner->grace_ns : group->gap_ns;
+    if (runner->grace_ns >= 0) {
+        return runner->grace_ns;
+    }
+    return runner->order == RUNNER_ADDRESS ? group->gap_ns : lease_planned_grace_ns(group->gap_ns);
 }
 
 bool runner_table_report(struct runner_entry *runner, const struct group_view *group,
@@ -124,7 +128,7 @@ static int64_t address_grace_ns(const struct runner_table *table, const struct g
     for (int i = -1; (i = runner_table_next(table, group->name, i)) >= 0;) {
         const struct runner_entry *item = &table->list[i];
         if (item->order != RUNNER_ADDRESS && item->is_engaged && item->connection != NULL) {
-            longest_ns = MAX(longest_ns, MAX(item->grace_ns, group->gap_ns) + group->gap_ns);
+            longest_ns = MAX(longest_ns, MAX(grace_ns(item, group), group->gap_ns) + group->gap_ns);
         }
     }
     return longest_ns > MAX(address->grace_ns, 0) ? longest_ns + group->gap_ns

@@ -54,7 +54,7 @@ struct runner_entry {
     char id[RUNNER_ID_MAX + 1];     // "": unused entry; unchanged when the runner reconnects
     char name[RUNNER_NAME_MAX + 1]; // UTF-8; "": none
     char group[65];
-    int64_t grace_ns;  // time for the command to stop; negative: the gap
+    int64_t grace_ns;  // time for the command to stop; negative: the default
     bool is_once;      // `actorctl run --no-wait`, which never causes a change of leader
     bool is_prompt;    // it reports its start within one gap instead of two
     bool is_confined;  // nothing of its command acts while its processes are frozen

@@ -12,8 +12,11 @@ enum { DOUBLINGS_MAX = 6, FAILURES_TO_GIVE_UP = 3 };
 
 void shard_job_grant(struct shard_job *job, int64_t epoch, int64_t until_ns, int64_t gap_ns)
 {
-    job->role =
-        (struct role){.is_held = true, .epoch = epoch, .until_ns = until_ns, .gap_ns = gap_ns};
+    job->role = (struct role){.kind = ROLE_SHARD,
+                              .is_held = true,
+                              .epoch = epoch,
+                              .until_ns = until_ns,
+                              .gap_ns = gap_ns};
     job->failures = 0;
     job->retry_ns = job->ended_epoch = 0;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "episode.h"
 
+#include "base/util/lease_times.h"
 #include "lease_election.h"
 #include "order_referee.h"
 
@@ -35,7 +36,7 @@ struct job_rules episode_rules(const struct episode_plan *plan, int64_t grace_ns
                               .gap_ns = gap_ns,
                               .cycle_ns = params->cycle_ns,
                               .trace = plan->trace,
-                              .grace_ns = grace_ns >= 0 ? grace_ns : gap_ns,
+                              .grace_ns = grace_ns >= 0 ? grace_ns : lease_planned_grace_ns(gap_ns),
                               .confirm_ns = (plan->is_declared ? 2 : 1) * MAX(gap_ns, NS_PER_S),
                               .is_strict = plan->strict != NULL,
                               .has_preemption = plan->has_preemption};

@@ -90,7 +90,7 @@ struct fleet_config {
     int prefer[JOB_HOSTS_MAX];
     bool is_declared; // the job is part of a service under `actorctl serve`
     bool has_companion;
-    int64_t grace_ns;   // `actorctl run --grace`, or the service's; negative: the gap
+    int64_t grace_ns;   // `actorctl run --grace`, or the service's; negative: the default
     int64_t stop_ns;    // from SIGTERM to the command's exit
     int64_t crash_ns;   // from the start to the crash on a broken host
     bool has_verdicts;  // the agents assess the group

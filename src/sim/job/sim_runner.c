@@ -73,6 +73,7 @@ static void execute_directive(struct part *part, const struct directive *directi
     }
     watch->deadline.until_ns = MIN(directive->deadline.until_ns, watch->limit_ns);
     watch->deadline.gap_ns = directive->deadline.gap_ns;
+    watch->deadline.grace_ns = directive->deadline.grace_ns;
     if (directive->kind == DIRECTIVE_STOP) {
         terminate(part);
     }
