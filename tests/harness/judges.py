@@ -64,6 +64,11 @@ def exit_seconds(agent: Node) -> float:
     return LEADER_EXIT_S if kinds & {"steady", "shard"} or not kinds else EXIT_S
 
 
+def has_command(agent: Node) -> bool:
+    words = pathlib.Path(f"/proc/{agent.process.pid}/cmdline").read_bytes().split(b"\0")
+    return b"--" in words and b"--restart" not in words
+
+
 def check_exits(nodes: Sequence[Node], directory: pathlib.Path) -> None:
     """This build's agents that still run exit with 0 after SIGTERM. Only at an exit does a sanitizer look for leaks."""
     # Only the virtual clock shows when an agent is idle. One that is still starting has no handler for the signal.
@@ -75,6 +80,7 @@ def check_exits(nodes: Sequence[Node], directory: pathlib.Path) -> None:
 
     # For an agent that the case has told to end, this would be the second signal.
     agents = [node for node in nodes if not node.may_end and is_this_build(f"/proc/{node.process.pid}/exe")]
+    lines = [agent for agent in agents if has_command(agent)]
     signalled = now()
     for agent in agents:
         agent.terminate()
@@ -84,7 +90,9 @@ def check_exits(nodes: Sequence[Node], directory: pathlib.Path) -> None:
             status = agent.process.wait(max(0.0, signalled + allowed - now()))
         except subprocess.TimeoutExpired:
             raise Failure(f"{agent.name} has not exited within {allowed:.0f} s of the final SIGTERM") from None
-        check(status == 0, f"{agent.name} has exited with status {status} after the final SIGTERM: {agent.log[-10:]}")
+        # A line ends by the signal, unless its command exits with 0.
+        is_clean = status == 0 or (status == -signal.SIGTERM and agent in lines)
+        check(is_clean, f"{agent.name} has exited with status {status} after the final SIGTERM: {agent.log[-10:]}")
     time.sleep(0.001)  # until their last lines have been read
 
 
@@ -150,6 +158,7 @@ OPTIONAL = {
     "join": {"station", "tags", "initial", "absent", "cause"},
     "leave": {"station", "tags", "initial"},
     "steady": {"notice"},
+    "unsteady": {"by"},
     "renew": {"reason"},
     "untag": {"by"},
     "verdict": {"mode", "proved"},

@@ -50,7 +50,7 @@ def line_of_the_manual(world: World) -> None:
     check(not nodes[0].said("polling"), "the command runs twice")
     leader.terminate(signal.SIGINT)
     world.await_word(nodes[0], "polling")
-    check(leader.wait(2) == 0, leader.log)
+    check(leader.wait(2) == -signal.SIGINT, leader.log)
 
 
 @case(seconds=30, timing=DEFAULTS)
@@ -299,17 +299,48 @@ def line_ends_at_a_second_signal(world: World) -> None:
     line = Job(world).start("--grace", "3", stop=50)
     world.wait("the command", START, lambda: line.times("started"))
     stopped = line.terminate()
-    line.expect(0)
+    line.expect(-signal.SIGTERM)
     check(now() - stopped > 2.9 and not line.times("done"), "the grace is not 3 s")
 
 
 @case(seconds=5, timing=DEFAULTS)
 def line_stops_while_it_waits(world: World) -> None:
-    """SIGTERM gives the status 0 from the first line of the log on, also without a broker."""
-    line = Job(world).start(url=NO_BROKER)
-    world.await_word(line, "actorctl -s")
-    line.terminate()
-    line.expect(0)
+    """From the first line of the log on, and without a broker, it ends by the signal, or with 0 under --restart."""
+    for number in signal.SIGTERM, signal.SIGINT, signal.SIGHUP:
+        for options, status in ((), -number), (("--restart",), 0):
+            line = Job(world).start(*options, url=NO_BROKER)
+            world.await_word(line, "actorctl -s")
+            line.terminate(number)
+            line.expect(status)
+
+
+@case(seconds=60, timing=DEFAULTS)
+def line_succeeds_only_if_its_command_does(world: World) -> None:
+    """Without --grace, a command has 8 s to save its data. Its status 0 counts only for the stop that has caused it."""
+    job = Job(world)
+    first, second = job.pair(stop=7)
+    check(ctl(first, "move").returncode == 0 and first.times("done"), first.log)
+    job.await_start(2, first.times("done")[0])
+    first.terminate()
+    first.expect(-signal.SIGTERM)
+    second.terminate()
+    second.expect(0, 8)
+
+    line = job.line(["sh", "-c", "trap 'exit 3' TERM; echo begins >&2; sleep 1000 & wait"])
+    world.wait("the command", START, lambda: line.said("^begins"))
+    line.terminate(signal.SIGINT)
+    line.expect(-signal.SIGINT)
+
+
+@case(seconds=15, timing=DEFAULTS)
+def line_takes_the_children_of_a_wrapper_along(world: World) -> None:
+    """When all of actord's processes are killed at once, the kernel kills the command's process group."""
+    line = Job(world).line(["sh", "-c", "sleep 1000 & echo begins >&2; wait"])
+    world.wait("the command", START, lambda: line.said("^begins"))
+    line.may_end = True
+    for number in signal.SIGSTOP, signal.SIGKILL:
+        line.signal(number, "actord", "actorctl", "actorctl-watch")
+    line.expect(-signal.SIGKILL)
 
 
 @case(seconds=20, timing=DEFAULTS)
@@ -320,7 +351,7 @@ def line_stops_a_suspended_runner(world: World) -> None:
     (runner,) = (pid for pid, name in standby.processes().items() if name == "actorctl")
     world.wait("its suspension", 2, lambda: ") T " in pathlib.Path(f"/proc/{runner}/stat").read_text())
     standby.terminate()
-    standby.expect(0)
+    standby.expect(-signal.SIGTERM)
 
 
 @case(seconds=30, timing=DEFAULTS)

@@ -48,10 +48,10 @@ def line_says_why_it_kills(world: World) -> None:
     def complaints(line):
         return [text for text in line.log if text.startswith("actorctl:")]
 
-    for how in {"stop": 50}, {"script": STUBBORN}:
+    for how, status in ({"stop": 50}, -signal.SIGTERM), ({"script": STUBBORN}, 0):
         line = started("--grace", "3", **how)
         line.terminate()
-        line.expect(0)
+        line.expect(status)
         check(len(complaints(line)) == 1 and line.said("3 s after SIGTERM, and was killed; raise --grace"), line.log)
 
     line = started("--grace", "60", stop=50)

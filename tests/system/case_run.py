@@ -195,7 +195,7 @@ def run_follows(world: World) -> None:
         ctl(nodes[first], "disable")
         world.wait("command on the other", 8, lambda other=1 - first: running() == [other])
     world.wait("trap of the command", 5, lambda: len(runners[1 - first].command()) > 1)  # set before `sleep`
-    for runner, status in sorted(((runner, 3 if runner.command() else 0) for runner in runners),
+    for runner, status in sorted(((runner, 3 if runner.command() else -signal.SIGTERM) for runner in runners),
                                  key=lambda pair: pair[1]):
         runner.process.terminate()
         check(runner.process.wait(10) == status, f"{runner.process.returncode} instead of {status}")

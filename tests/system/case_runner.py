@@ -13,8 +13,8 @@ import api
 from case_strict import LONG_ELECTION, leader, members
 from cases import case
 from clock import Skip, check, check_unless_stalled, deadline, now, wait_until
-from ctl import ACTORCTL, NOBODY, Runner, ctl, require_ctl, start_agent
-from processes import Node, copy_program
+from ctl import ACTORCTL, NOBODY, Runner, ask, await_socket, ctl, require_ctl, start_agent
+from processes import ACTORD, Node, copy_program, free_port
 from world import STEADY, Timing, World
 
 NOT_LEADER = 75
@@ -294,3 +294,66 @@ def runner_is_not_displaced_by_readers(world: World) -> None:
     done = ctl(node, "run", "--", "touch", str(world.dir / "ran"))
     check(done.returncode == 125 and "too many runners" in done.stderr, done)
     check(not (world.dir / "ran").exists(), "the refused runner has run its command")
+
+
+@case(seconds=5, timing=STEADY)
+def runner_skips_a_cron_job_that_still_runs(world: World) -> None:
+    """`run --no-wait` is skipped beside an equal run, but not beside one with another directory or variable."""
+    node, witness = start_agent(world, "a"), Witness(world)
+    world.await_event("steady", 10)
+    words = ["-s", node.socket, "run", "--no-wait", "--grace", "0", *witness.command]
+    first = background(world, *words, env={**os.environ, "XDG_SESSION_ID": "1"})
+    witness.await_start()
+    variables = {**os.environ, "XDG_SESSION_ID": "2"}
+    second = background(world, *words, env=variables, stderr=subprocess.PIPE, text=True)
+    errors = second.communicate(timeout=deadline(2))[1]
+    check(second.returncode == NOT_LEADER and "still runs" in errors, errors)
+
+    background(world, *words, env={**variables, "QUEUE": "2"})
+    background(world, *words, env=variables, cwd=world.dir)
+    witness.await_start(3)
+    first.terminate()
+    first.wait(deadline(2))
+    background(world, *words, env=variables)
+    witness.await_start(4)
+
+
+@case(seconds=3, timing=STEADY)
+def runner_that_waits_ends_by_the_signal(world: World) -> None:
+    """A script must not take a command that has never run for a success. SIGQUIT dumps no core."""
+    node = start_agent(world, "a", "--never")
+    for number, status in (signal.SIGINT, -signal.SIGINT), (signal.SIGQUIT, -signal.SIGTERM):
+        runner = Runner(world, node, "--", "true")
+        world.wait("registration", 5, lambda: ask(node, "status")["groups"][0]["runners"] == 1)
+        runner.process.send_signal(number)
+        check(runner.process.wait(deadline(2)) == status, runner.process.returncode)
+        world.wait("the end of the registration", 5, lambda: ask(node, "status")["groups"][0]["runners"] == 0)
+
+
+@case(seconds=3, timing=STEADY)
+def runner_needs_the_token_over_tcp(world: World) -> None:
+    """No hand-over would wait for the command of an unregistered runner."""
+    port = f"127.0.0.1:{free_port()}"
+    node = start_agent(world, "a", "--listen", port)
+    world.await_event("steady", 10)
+    done = ctl(node, "-s", port, "run", "--", "true")
+    check(done.returncode == 125 and "--token-file" in done.stderr, done)
+
+
+@case(seconds=10, timing=STEADY)
+def runner_needs_a_group_if_there_are_several(world: World) -> None:
+    """A new runner without -g is refused. One that has met the agent earlier keeps its group."""
+    node = start_agent(world, "a")
+    runners = [Runner(world, node, *options, "--", "sleep", "1000") for options in ((), ("--shards", "1"))]
+    world.wait("the commands", 10, lambda: all(runner.command() for runner in runners))
+    node.terminate()
+    node.wait(10)
+
+    config = world.dir / "a.conf"
+    config.write_text(f'transport = "{world.url}"\ngroup first {{ never = true }}\ngroup g {{ }}\n')
+    world.nodes.append(Node("b", [str(ACTORD), "-c", str(config), "--listen", str(node.socket)], world.told))
+    await_socket(world, node.socket)
+    world.wait("the commands", 15, lambda: all(runner.command() for runner in runners))
+    for options in (), ("--turn",), ("--shards", "1"):
+        done = ctl(node, "run", *options, "--", "true")
+        check(done.returncode == 125 and "-g" in done.stderr, done)

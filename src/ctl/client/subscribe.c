@@ -64,10 +64,14 @@ static bool start_request(struct subscription *subscription)
         char *group = curl_easy_escape(NULL, subscription->group, 0);
         snprintf(path, sizeof path, "/v1/events?group=%s", group != NULL ? group : "");
         curl_free(group);
+    } else if (subscription->known_group != NULL) {
+        char *group = curl_easy_escape(NULL, subscription->known_group, 0);
+        snprintf(path, sizeof path, "/v1/events?sole=%s", group != NULL ? group : "");
+        curl_free(group);
     }
     if (subscription->query != NULL) {
         size_t len = strlen(path);
-        snprintf(path + len, sizeof path - len, "%c%s", subscription->group != NULL ? '&' : '?',
+        snprintf(path + len, sizeof path - len, "%c%s", strchr(path, '?') != NULL ? '&' : '?',
                  subscription->query);
     }
     if (subscription->multi == NULL) {

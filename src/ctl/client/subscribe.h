@@ -23,8 +23,10 @@ typedef void subscription_event_fn(void *context, const struct json_t *event);
 // The caller sets the members from `agent` to `context`, and zeroes the rest.
 struct subscription {
     const struct agent *agent;
-    const char *path;    // URL path of the event stream; NULL: /v1/events
-    const char *group;   // NULL: all groups
+    const char *path;  // URL path of the event stream; NULL: /v1/events
+    const char *group; // NULL: all groups
+    // For a runner without `group`: the one that it has followed so far, or "". NULL: no runner.
+    const char *known_group;
     const char *query;   // extra query parameters for /v1/events; NULL: none
     bool replays_missed; // on reconnecting, request missed events instead of the current state
     subscription_event_fn *on_event;

@@ -7,11 +7,13 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
-static struct sockaddr_un address_of_command_line(void)
+static struct sockaddr_un address_of_command_line(const char *purpose)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     uint64_t hash = FNV1A_BASIS;
@@ -23,37 +25,103 @@ static struct sockaddr_un address_of_command_line(void)
         }
         close(fd);
     }
-    snprintf(address.sun_path + 1, sizeof address.sun_path - 1, "actorctl-orphan-%u-%" PRIx64,
+    snprintf(address.sun_path + 1, sizeof address.sun_path - 1, "actorctl-%s-%u-%" PRIx64, purpose,
              (unsigned)geteuid(), hash);
     return address;
+}
+
+// Returns the socket, or -1.
+static int listen_at(const struct sockaddr_un *address)
+{
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd >= 0 && (bind(fd, (const struct sockaddr *)address, sizeof *address) != 0 ||
+                    listen(fd, SOMAXCONN) != 0)) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+// Returns the connection, or -1. Any user can take an abstract name, so only the same one counts.
+static int connect_to(const struct sockaddr_un *address, pid_t *listener)
+{
+    struct ucred peer = {0};
+    socklen_t len = sizeof peer;
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0) {
+        return -1;
+    }
+    if (connect(fd, (const struct sockaddr *)address, sizeof *address) != 0 ||
+        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0 || peer.uid != geteuid()) {
+        close(fd);
+        return -1;
+    }
+    *listener = peer.pid;
+    return fd;
 }
 
 // The socket stays open until the process exits, which resets the waiting connections.
 void orphan_announce(void)
 {
-    const struct sockaddr_un address = address_of_command_line();
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && (bind(fd, (const struct sockaddr *)&address, sizeof address) != 0 ||
-                    listen(fd, SOMAXCONN) != 0)) {
-        close(fd);
-    }
+    const struct sockaddr_un address = address_of_command_line("orphan");
+    listen_at(&address);
 }
 
 void orphan_await(void)
 {
-    const struct sockaddr_un address = address_of_command_line();
-    struct ucred peer = {0};
-    socklen_t len = sizeof peer;
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0) {
-        return;
-    }
-    if (connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 &&
-        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 && peer.uid == geteuid()) {
+    const struct sockaddr_un address = address_of_command_line("orphan");
+    pid_t supervisor = 0;
+    int fd = connect_to(&address, &supervisor);
+    if (fd >= 0) {
         fprintf(stderr,
                 "actorctl: waiting until process %d has stopped the command of the previous run\n",
-                (int)peer.pid);
+                (int)supervisor);
         poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, -1);
+        close(fd);
     }
-    close(fd);
+}
+
+// Hashes the working directory and the environment, in any order. The result is short because all
+// users can read it, and variables may be secret.
+static uint32_t hash_surroundings(void)
+{
+    static const char session[] = "XDG_SESSION_ID="; // differs in each run of cron
+    struct stat directory = {0};
+    stat(".", &directory);
+    uint64_t sum = murmur_mix(murmur_mix(directory.st_dev) + directory.st_ino);
+    for (char **variable = environ; *variable != NULL; variable++) {
+        if (strncmp(*variable, session, strlen(session)) != 0) {
+            sum += murmur_mix(fnv1a_text(*variable));
+        }
+    }
+    return (uint32_t)sum;
+}
+
+bool orphan_claim_run(int *claim)
+{
+    enum { ATTEMPTS = 3, PAUSE_MS = 10 }; // the other run may be about to listen, or just ending
+    char purpose[16];
+    snprintf(purpose, sizeof purpose, "run%08" PRIx32, hash_surroundings());
+    const struct sockaddr_un address = address_of_command_line(purpose);
+    for (int i = 0; i < ATTEMPTS && (*claim = listen_at(&address)) < 0; i++) {
+        pid_t runner = 0;
+        int fd = connect_to(&address, &runner);
+        if (fd >= 0) {
+            fprintf(stderr,
+                    "actorctl: the command is skipped, because it still runs under process %d\n",
+                    (int)runner);
+            close(fd);
+            return false;
+        }
+        poll(NULL, 0, PAUSE_MS);
+    }
+    return true;
+}
+
+void orphan_tend_claim(int claim)
+{
+    int fd = claim >= 0 ? accept4(claim, NULL, NULL, SOCK_CLOEXEC) : -1;
+    if (fd >= 0) {
+        close(fd);
+    }
 }

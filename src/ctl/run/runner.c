@@ -62,6 +62,7 @@ struct runner {
     struct task_failure task_failure;
     const char *outcome; // "left", "finished" or "failed"; sent to the agent on exit
     int signals, timer_fd;
+    int claim; // see orphan_claim_run(); it lasts until the process exits
     // The time just before the current event stream was requested. An earlier timestamp in the
     // response shows that the agent uses a different clock.
     int64_t requested_ns;
@@ -75,6 +76,7 @@ struct runner {
     pid_t group;                          // the command's process group; 0: none
     int failure;                          // an exit status that overrides the command's; 0: none
     int pause_ms;                         // the last pause before a restart; 0: none
+    int stop_signal; // the first signal, if no command ran when this process left; else 0
     bool must_restart;
     bool lacks_leader; // the agent's state names no steady leader
     bool has_ended;
@@ -287,20 +289,12 @@ static void handle_unlock(struct runner *runner, const json_t *event)
     stop_and_exit(runner, RUN_NO_LOCK, text);
 }
 
-// An unregistered runner's command follows the role, but a hand-over does not wait for it. That is
-// accepted only over TCP without a token, where no runner can register.
+// No hand-over would wait for the command of an unregistered runner.
 static void handle_refusal(struct runner *runner, const char *cause)
 {
     char text[ERROR_MAX_BYTES];
-    bool may_register =
-        strchr(runner->agent.endpoint, '/') != NULL || runner->agent.token_file != NULL;
-    snprintf(text, sizeof text, "the agent has refused to register this runner: %s%s", cause,
-             may_register ? "" : "; a hand-over will not wait for the command to stop");
-    if (may_register) {
-        stop_and_exit(runner, RUN_ERROR, text);
-    } else {
-        log_error(text);
-    }
+    snprintf(text, sizeof text, "the agent has refused to register this runner: %s", cause);
+    stop_and_exit(runner, RUN_ERROR, text);
 }
 
 // Handles an event from the agent. A command is stopped immediately, but is started only after all
@@ -461,6 +455,7 @@ static void handle_command_end(struct runner *runner, const struct report *repor
         return;
     }
     runner->idle_ns = clock_boottime_ns();
+    runner->registration.has_succeeded = report->status == 0;
     if (runner->settings->is_job) {
         log_kill(runner, report, was_stopped);
     }
@@ -484,6 +479,7 @@ static void handle_command_end(struct runner *runner, const struct report *repor
         runner->task_failure = task_failure_of(&runner->settings->task, report->status);
     }
     if (!was_stopped || runner->control.is_leaving) {
+        runner->stop_signal = 0;
         finish(runner, WIFEXITED(report->status) ? WEXITSTATUS(report->status)
                                                  : SIGNALED + WTERMSIG(report->status));
     }
@@ -529,6 +525,8 @@ static void read_signal(struct runner *runner)
     }
     if (runner->control.is_leaving) {
         supervisor_direct(&runner->supervisor, &(struct directive){.kind = DIRECTIVE_KILL}, -1);
+    } else {
+        runner->stop_signal = (int)info.ssi_signo;
     }
     runner->control.is_leaving = true;
     note_down(runner);
@@ -546,6 +544,7 @@ static void follow_role(struct runner *runner)
         // command too, and the command's exit must not be mistaken for a failure.
         read_signal(runner);
         read_reports(runner);
+        orphan_tend_claim(runner->claim);
         if (!runner->has_ended) {
             update_command(runner);
         }
@@ -581,6 +580,7 @@ static void reset_runner(struct runner *runner)
         .supervisor = runner->supervisor,
         .signals = runner->signals,
         .timer_fd = runner->timer_fd,
+        .claim = runner->claim,
         .parent = runner->parent,
         .pause_ms = runner->pause_ms,
         .role = {.kind = settings->kind, .gap_ns = settings->gap_ns},
@@ -594,6 +594,7 @@ static void reset_runner(struct runner *runner)
         runner_registration_name(&runner->registration, settings->command, settings->subject);
         runner->subscription.query = runner->registration.query;
     }
+    runner->subscription.known_group = runner->role.group;
     runner->subscription.agent = &runner->agent;
     runner->subscription.context = runner;
 }
@@ -634,10 +635,14 @@ static void close_runner(struct runner *runner)
 
 int run_task(const struct agent *agent, const struct run_settings *settings)
 {
-    struct runner runner = {.settings = settings, .agent = *agent, .parent = getppid()};
+    struct runner runner = {
+        .settings = settings, .agent = *agent, .claim = -1, .parent = getppid()};
     reset_runner(&runner);
     if (settings->kind != ROLE_LOCK) { // the agent holds a lock until its command is dead
         orphan_await();
+    }
+    if (settings->never_waits && !orphan_claim_run(&runner.claim)) {
+        return RUN_NOT_LEADER;
     }
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     cgroup_create(&runner.cgroup);
@@ -661,5 +666,8 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
         report_outcome(&runner);
     }
     close_runner(&runner);
+    if (settings->ends_by_signal && runner.stop_signal != 0 && runner.status == 0) {
+        return signal_end_process(runner.stop_signal);
+    }
     return runner.status;
 }

@@ -99,11 +99,14 @@ static bool put(const struct agent *agent, const char *group, const char *route,
     return has_responded;
 }
 
-static bool report(const struct runner_registration *registration, const struct agent *agent,
-                   const char *state)
+static bool report(struct runner_registration *registration, const struct agent *agent,
+                   const char *state, bool has_lapsed)
 {
-    char body[96];
-    snprintf(body, sizeof body, "{\"id\": \"%s\", \"state\": \"%s\"}", registration->id, state);
+    char body[128];
+    snprintf(body, sizeof body, "{\"id\": \"%s\", \"state\": \"%s\"%s%s}", registration->id, state,
+             has_lapsed ? ", \"lapsed\": true" : "",
+             registration->has_succeeded ? ", \"succeeded\": true" : "");
+    registration->has_succeeded = false;
     return put(agent, registration->group, "runner", body);
 }
 
@@ -145,26 +148,23 @@ void runner_registration_update(struct runner_registration *registration, const 
         return;
     }
     if (has_role && is_ready && !registration->has_started) {
-        registration->has_started = report(registration, agent, "started");
+        registration->has_started = report(registration, agent, "started", false);
     } else if (has_role && !registration->has_started && !registration->is_adding) {
         // Without this report, the agent would move the role if this process froze after the start.
-        registration->is_adding = report(registration, agent, "adding");
+        registration->is_adding = report(registration, agent, "adding", false);
     } else if (!has_role && !is_running && registration->owes_stop) {
         registration->has_started = registration->is_adding = false;
-        registration->owes_stop = !report(registration, agent, "stopped");
+        registration->owes_stop = !report(registration, agent, "stopped", false);
     }
 }
 
 void runner_registration_lapse(struct runner_registration *registration, const struct agent *agent)
 {
-    char body[96];
     if (registration->group[0] == '\0') {
         return;
     }
-    snprintf(body, sizeof body, "{\"id\": \"%s\", \"state\": \"stopped\", \"lapsed\": true}",
-             registration->id);
     registration->has_started = registration->is_adding = false;
-    registration->owes_stop = !put(agent, registration->group, "runner", body);
+    registration->owes_stop = !report(registration, agent, "stopped", true);
 }
 
 void runner_registration_end(const struct runner_registration *registration,
@@ -174,9 +174,10 @@ void runner_registration_end(const struct runner_registration *registration,
     if (registration->group[0] != '\0' && registration->owes_stop) {
         int64_t ago_ns = failure->time_ns != 0 ? clock_boottime_ns() - failure->time_ns : 0;
         json_t *json =
-            json_pack("{ss ss so* so* sI sb}", "id", registration->id, "state", outcome, "resource",
-                      shortened(failure->resource), "cause", shortened(failure->cause), "ago",
-                      (json_int_t)(ago_ns / NS_PER_MS), "external", failure->is_external);
+            json_pack("{ss ss so* so* sI sb sb}", "id", registration->id, "state", outcome,
+                      "resource", shortened(failure->resource), "cause", shortened(failure->cause),
+                      "ago", (json_int_t)(ago_ns / NS_PER_MS), "external", failure->is_external,
+                      "succeeded", registration->has_succeeded);
         char *body = json_dumps(json, 0);
         if (body != NULL) {
             put(agent, registration->group, "runner", body);

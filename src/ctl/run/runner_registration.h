@@ -17,17 +17,18 @@ struct json_t;
 // register.
 struct runner_registration {
     char id[32];
-    char query[352];   // query parameters for the event stream
-    char group[65];    // group for which the agent confirmed the registration, or ""
-    bool is_adding;    // "adding" was reported on this connection
-    bool has_started;  // the agent has been told that the command started
-    bool is_held_back; // the agent orders a service not to start yet, or an address to stay
-    bool is_paused;    // the operator has paused the service
-    bool owes_stop;    // the agent may be waiting for a report that the command has stopped
+    char query[352];    // query parameters for the event stream
+    char group[65];     // group for which the agent confirmed the registration, or ""
+    bool is_adding;     // "adding" was reported on this connection
+    bool has_started;   // the agent has been told that the command started
+    bool is_held_back;  // the agent orders a service not to start yet, or an address to stay
+    bool is_paused;     // the operator has paused the service
+    bool has_succeeded; // the command has exited with 0, which has not been reported yet
+    bool owes_stop;     // the agent may be waiting for a report that the command has stopped
 };
 
 // Prepares this process's registration with the agent. `grace_ns` is the time that the command gets
-// to stop; if negative, the group's gap is used. With `is_once`, this process never causes the role
+// to stop; if negative, the default is used. With `is_once`, this process never causes the role
 // to move to another node. With `is_address`, other runners start after it and stop before it. With
 // `is_confined`, the agent may give up the role if all processes freeze.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,

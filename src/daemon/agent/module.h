@@ -103,6 +103,7 @@ struct agent {
     struct shard_holder *shard_holder;
     int closing_members;        // Raft members that are still closing, and still lock their stores
     bool joins_later;           // a reload is waiting until `closing_members` is 0
+    bool has_stopped_cleanly;   // since the stop signal, a stopped command has exited with 0
     bool has_finished_command;  // a runner has reported that its command ended with status 0
     const char *program_defect; // why the job's program cannot be started; static, or NULL
     struct actor_link *link;

@@ -76,6 +76,17 @@ void api_send_json(struct response *response, json_t *json)
     json_decref(json);
 }
 
+// Returns the name of the group that a request selects, or NULL for none. A runner without -g sends
+// `sole`, with the group that it has followed so far. That selects only among several groups.
+static const char *requested_group(const struct api *api, const struct request *request)
+{
+    const char *name = request_query(request, "group");
+    if (name == NULL && api->agent->settings->group_count > 1) {
+        return request_query(request, "sole");
+    }
+    return name;
+}
+
 // Returns the named group, or the first group if `name` is NULL. Sets an error response and
 // returns NULL if the agent has no such group.
 static struct agent_group *find_group(struct api *api, const char *name, struct response *response)
@@ -85,7 +96,9 @@ static struct agent_group *find_group(struct api *api, const char *name, struct 
     if (group != NULL) {
         return group;
     }
-    if (name == NULL || settings_group(api->agent->settings, name) != NULL) {
+    if (name != NULL && name[0] == '\0') {
+        response_error(response, 400, "choose one of this agent's groups with -g");
+    } else if (name == NULL || settings_group(api->agent->settings, name) != NULL) {
         response_error(response, 503, "this agent is stopping, or has not joined the group yet");
     } else {
         response_error(response, 404, "this agent is not a member of the group %s", name);
@@ -246,7 +259,7 @@ static void on_stream_ended(void *context, const struct stream *stream)
 static void get_events(void *context, const struct request *request, struct response *response)
 {
     struct api *api = context;
-    const char *name = request_query(request, "group");
+    const char *name = requested_group(api, request);
     struct agent_group *group = name != NULL ? find_group(api, name, response) : NULL;
     bool has_missed = false;
     if (name != NULL && group == NULL) {
@@ -517,7 +530,7 @@ static void dispatch(void *context, const struct request *request, struct respon
         route->serve(binding->owner != NULL ? binding->owner->self : api, request, response);
         return;
     }
-    const char *name = request->part[0] != '\0' ? request->part : request_query(request, "group");
+    const char *name = request->part[0] != '\0' ? request->part : requested_group(api, request);
     struct agent_group *group = find_group(api, name, response);
     if (group == NULL) {
         return;

@@ -50,6 +50,7 @@ int cmd_lock(const struct agent *agent, const struct args *args)
         .gap_ns = run_ns_of(json_is_number(gap) ? json_number_value(gap) : 1.5),
         .grace_ns = args->grace_ns,
         .timeout_ns = timeout_s > 0 ? run_ns_of(timeout_s + LOCK_TIMEOUT_SLACK_S) : 0,
+        .ends_by_signal = true,
         .task = task_from_command(args->arguments)};
     bool shares_clock = role_shares_clock(group, requested_ns, clock_boottime_ns());
     json_decref(group);

@@ -90,7 +90,7 @@ def image_runs_the_example(world: World) -> None:
     world.wait("the web server on the other host", 15, lambda: engines[new].page() == new)
     status = engines[old].run("podman inspect --format '{{.State.ExitCode}}' containers_web_1").stdout.strip()
     log = engines[old].run("podman logs containers_web_1").stderr
-    check(status == "0", f"the stopped container has the status {status}:\n{log}")
+    check(status == "143", f"the stopped container has the status {status}:\n{log}")
     check(not engines[old].page(), "the web server runs on both hosts")
     world.wait("a degraded agent without a standby", 30, lambda: engines[new].run(verdict).returncode == 1)
     check(engines[new].is_healthy(), "the only copy that works is unhealthy")

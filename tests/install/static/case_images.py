@@ -110,7 +110,7 @@ class Pair:
             if fault == "stop":
                 check(now() - start >= GRACE, "the program has not got its grace")
                 status = leader.run("docker inspect --format '{{.State.ExitCode}}' poller")
-                check(status == "0", f"the stopped container has the status {status}")
+                check(status == "143", f"the stopped container has the status {status}")
             self.await_run(standby)
             leader.run("docker wait poller; docker start poller")
 

@@ -3,6 +3,7 @@
 
 import json
 import shutil
+import signal
 import subprocess
 import tarfile
 
@@ -80,7 +81,7 @@ class Root:
 
     def stop(self, line: Node) -> None:
         line.terminate()
-        check(line.wait(10) == 0, line.log)
+        check(line.wait(10) == -signal.SIGTERM, line.log)
 
     def expect_trust(self, *variables: str) -> Node:
         self.hook.told.clear()

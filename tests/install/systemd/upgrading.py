@@ -148,7 +148,7 @@ def lines(pair: Pair) -> None:
     check(not any(alert["names"] for alert in alerts(pair)), f"the upgrade has caused the alerts {alerts(pair)}")
     leader.run("systemctl kill --signal=KILL line")
     wait("an alert for the crash", ALERT_S, lambda: any(leader.name in alert["names"] for alert in alerts(pair)))
-    standby.run("systemctl stop line")
+    standby.run("systemctl stop line; ! systemctl is-failed --quiet line")
     pair.everywhere("apt-get purge -y actord")
 
 

@@ -65,6 +65,8 @@ def stop(pair):
     await_log(pair, "done", second.name)
     result = first.run(as_user("systemctl --user show --value -p Result -p ExecMainStatus poller"))
     check(result.split() == ["success", "0"], result)
+    state = first.run(as_user("systemctl --user show --value -p ActiveState poller"))
+    check(state.strip() == "inactive", state)
     first.run(as_user("systemctl --user start poller"))
     await_standby(second)
 

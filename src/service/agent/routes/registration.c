@@ -91,9 +91,7 @@ const char *registration_open(struct agent_group *group, const struct request *r
 {
     const char *cause = add(group, request, stream);
     if (cause != NULL) {
-        log_printf(ACTOR_LOG_WARNING,
-                   "group %s: cannot register a runner: %s -> a hand-over will not wait for the "
-                   "runner's command to stop",
+        log_printf(ACTOR_LOG_WARNING, "group %s: cannot register a runner: %s",
                    group->settings->name, cause);
     }
     return cause;
@@ -140,6 +138,9 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
             continue;
         }
         bool serves = is_service(group, id);
+        if (serves && json_is_true(json_object_get(body, "succeeded"))) {
+            group->agent->has_stopped_cleanly = true;
+        }
         if (serves && i == RUNNER_FAILED) {
             log_restart(group, body);
         }

@@ -53,6 +53,7 @@ static int run_for_job(struct agent agent, struct run_settings settings, int ino
 {
     const char *user_value = getenv("ACTORD_JOB_SAVED");
     settings.is_job = true;
+    settings.ends_by_signal = false; // the agent does that
     settings.restarts = restarts;
     unsetenv("ACTORD_JOB");
     if (user_value != NULL) {
@@ -77,6 +78,7 @@ int cmd_run(const struct agent *agent, const struct args *args)
                                           .timeout_ns = run_ns_of(timeout_s),
                                           .never_waits = args->never_waits,
                                           .is_confined = true,
+                                          .ends_by_signal = true,
                                           .task = task_from_command(args->arguments)};
     if (!run_require_local(agent)) {
         return STATUS_USAGE;

@@ -252,6 +252,16 @@ static int64_t time_of(const json_t *event, const char *key)
     return seconds > 0 && seconds < 9e9 ? (int64_t)llround(seconds * 1e9) : 0;
 }
 
+// The group is the value of the path's last parameter.
+static void set_group(struct shard_runner *runner, const char *name)
+{
+    char *value = strrchr(runner->path, '=') + 1;
+    char *escaped = name != NULL ? curl_easy_escape(NULL, name, 0) : NULL;
+    snprintf(value, sizeof runner->path - (size_t)(value - runner->path), "%s",
+             escaped != NULL ? escaped : "");
+    curl_free(escaped);
+}
+
 static void on_event(void *context, const json_t *event)
 {
     struct shard_runner *runner = context;
@@ -266,10 +276,7 @@ static void on_event(void *context, const json_t *event)
         runner->logged_state = SUBSCRIPTION_OK;
         runner->is_registered = runner->owes_layout = true;
         runner->restarts = runner->restarted = 0;
-        const char *warning = json_string_value(json_object_get(event, "warning"));
-        if (warning != NULL) {
-            fprintf(stderr, "actorctl: warning: %s\n", warning);
-        }
+        set_group(runner, json_string_value(json_object_get(event, "group")));
         if (!role_shares_clock(event, runner->requested_ns, clock_boottime_ns())) {
             leave(runner, RUN_ERROR, run_clock_error);
         }
@@ -515,11 +522,10 @@ int run_shards(const struct agent *agent, const struct run_settings *settings,
         free(runner.slots);
         return RUN_ERROR;
     }
-    char *group = settings->group != NULL ? curl_easy_escape(NULL, settings->group, 0) : NULL;
-    snprintf(runner.path, sizeof runner.path, "/v1/shard-runner?runner=%d.%" PRIx64 "%s%s",
-             (int)getpid(), (uint64_t)clock_boottime_ns(), group != NULL ? "&group=" : "",
-             group != NULL ? group : "");
-    curl_free(group);
+    snprintf(runner.path, sizeof runner.path,
+             "/v1/shard-runner?runner=%d.%" PRIx64 "&%s=", (int)getpid(),
+             (uint64_t)clock_boottime_ns(), settings->group != NULL ? "group" : "sole");
+    set_group(&runner, settings->group);
     runner.subscription = (struct subscription){
         .agent = &runner.agent, .path = runner.path, .on_event = on_event, .context = &runner};
     FOR_EACH_SLOT (slot, &runner) {
