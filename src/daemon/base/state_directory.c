@@ -3,7 +3,6 @@
 
 #include "atomic_file.h"
 #include "base/util/hash.h"
-#include "log.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -11,6 +10,7 @@
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -164,9 +164,7 @@ void state_directory_open(const char *transport, const char *prefix)
         snprintf(state, sizeof state, "%.*s", (int)strcspn(given, ":"), given);
         memcpy(epochs, state, sizeof epochs);
         restrict_files(state);
-    } else if (create_default(transport, prefix)) {
-        log_printf(ACTOR_LOG_INFO, "the state directory is %s", state);
-    } else {
+    } else if (!create_default(transport, prefix)) {
         state[0] = epochs[0] = '\0';
     }
 }
