@@ -49,7 +49,7 @@ def refused_upgrade(pair: Pair) -> None:
     before = guest.run(show)
     said = guest.run(f"dpkg -i {pair.package} 2>&1")
     check(guest.run(show) == before, f"a unit was restarted:\n{said}")
-    for words in ("transport", "TLS", *(f"systemctl restart '{unit}'" for unit in REFUSED.split())):
+    for words in ("needs `transport`", "plain text", *(f"systemctl restart '{unit}'" for unit in REFUSED.split())):
         check(words in said, f"the upgrade does not say `{words}`:\n{said}")
     check("secret" not in said, f"the upgrade prints the password:\n{said}")
 
