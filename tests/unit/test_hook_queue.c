@@ -369,15 +369,16 @@ static uint64_t count_changes(void *context)
     return changes;
 }
 
-TEST(change_of_a_member_keeps_its_order_while_those_of_stations_come_last)
+static const struct hook_source journal = {take_change, finish_change, count_changes, NULL};
+
+TEST(change_of_a_member_keeps_its_order_and_no_change_is_dropped)
 {
-    static const struct hook_source source = {take_change, finish_change, count_changes, NULL};
     static const enum actor_event_type first[] = {ACTOR_EVENT_TAG, ACTOR_EVENT_LEAVE,
-                                                  ACTOR_EVENT_UNTAG};
-    queue.source = &source;
+                                                  ACTOR_EVENT_UNSTEADY};
+    queue.source = &journal;
     push("tag:1");
     changes = UINT64_C(3) * HOOK_QUEUE_MAX;
-    push("untag:1");
+    push("unsteady:1");
     uint64_t count = 0;
     for (struct queued_event *event; (event = hook_queue_pop(&queue)) != NULL; count++) {
         if (count < sizeof first / sizeof *first) {
@@ -387,4 +388,20 @@ TEST(change_of_a_member_keeps_its_order_while_those_of_stations_come_last)
         hook_queue_finish(&queue, hook_queue_pop(&queue));
     }
     ck_assert_uint_eq(count, changes + 2);
+}
+
+TEST(stations_get_every_second_run_unless_work_must_stop, .loops = 4)
+{
+    static const enum actor_event_type stops[] = {ACTOR_EVENT_UNSTEADY, ACTOR_EVENT_UNSHARD,
+                                                  ACTOR_EVENT_SETTLING, ACTOR_EVENT_UNLOCK};
+    queue.source = &journal;
+    finished = 1;
+    changes = 9;
+    push("tag:1 untag:2 tag:3");
+    ck_assert_str_eq(pop(5), "leave: tag:1 leave: untag:2 leave:");
+    push("untag:4");
+    ck_assert(hook_queue_push(&queue, stops[_i], "{}", false));
+    push("tag:5");
+    ck_assert_str_eq(pop(2), "tag:3 untag:4");
+    ck_assert_ptr_nonnull(strstr(pop(3), ":{} leave: tag:5"));
 }

@@ -167,12 +167,32 @@ void hook_queue_mark_unshards(const struct hook_queue *queue, const struct queue
     }
 }
 
-static bool goes_first(const struct queued_event *change, const struct queued_event *queued)
+// Another node may be waiting for the hooks on such an event, before it begins the same work.
+static bool stops_work(enum actor_event_type type)
 {
+    return type == ACTOR_EVENT_UNSTEADY || type == ACTOR_EVENT_UNSHARD ||
+           type == ACTOR_EVENT_SETTLING || type == ACTOR_EVENT_UNLOCK;
+}
+
+static bool has_stop(const struct hook_queue *queue)
+{
+    const struct queued_event *event = TAILQ_FIRST(&queue->list);
+    while (event != NULL && !stops_work(event->type)) {
+        event = TAILQ_NEXT(event, entry);
+    }
+    return event != NULL;
+}
+
+static bool goes_first(const struct hook_queue *queue, const struct queued_event *change)
+{
+    const struct queued_event *queued = TAILQ_FIRST(&queue->list);
     if (queued == NULL) {
         return true;
     }
-    return !change->is_station && change->position <= queued->position;
+    if (change->is_station) {
+        return !queue->has_popped_station && !has_stop(queue);
+    }
+    return change->position <= queued->position;
 }
 
 struct queued_event *hook_queue_pop(struct hook_queue *queue)
@@ -180,7 +200,8 @@ struct queued_event *hook_queue_pop(struct hook_queue *queue)
     struct queued_event *event = TAILQ_FIRST(&queue->list);
     if (queue->source != NULL && !queue->is_shutting_down) {
         struct queued_event *change = queue->source->take(queue->source->context, queue->url);
-        if (change != NULL && goes_first(change, event)) {
+        if (change != NULL && goes_first(queue, change)) {
+            queue->has_popped_station = change->is_station;
             return change;
         }
         free(change);
@@ -188,6 +209,7 @@ struct queued_event *hook_queue_pop(struct hook_queue *queue)
     if (event != NULL) {
         TAILQ_REMOVE(&queue->list, event, entry);
         queue->count--;
+        queue->has_popped_station = false;
     }
     return event;
 }

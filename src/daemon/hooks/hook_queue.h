@@ -36,9 +36,10 @@ struct hook_source {
 struct hook_queue {
     TAILQ_HEAD(queued_event_list, queued_event) list; // oldest first
     int count;
-    bool coalesces;        // a new event replaces a queued event about the same piece of state
-    bool is_shutting_down; // only events about leadership, the index or shards are accepted
-    uint64_t dropped;      // events dropped on overflow; the owner resets the count
+    bool coalesces;          // a new event replaces a queued event about the same piece of state
+    bool is_shutting_down;   // only events about leadership, the index or shards are accepted
+    bool has_popped_station; // the last popped event was a station's change
+    uint64_t dropped;        // events dropped on overflow; the owner resets the count
     const struct hook_source *source; // NULL: none
     uint64_t url;                     // for the source
 };
@@ -63,8 +64,9 @@ bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct queued
 void hook_queue_mark_unshards(const struct hook_queue *queue, const struct queued_event *current,
                               bool *marks);
 
-// Removes and returns the oldest event, which the caller frees, or NULL. A station's change waits
-// until the queue is empty, so that a backlog of them delays no role.
+// Removes and returns the oldest event, which the caller frees, or NULL. The changes of stations
+// alternate with other events, so that neither kind starves the other. They wait while an event
+// that stops work is queued.
 struct queued_event *hook_queue_pop(struct hook_queue *queue);
 
 // Frees a popped event that was handled. The source would otherwise offer its change again.
