@@ -778,10 +778,20 @@ static void read_state_topic(struct register_row state)
     station_publisher_read(&agent.publisher, "x", &state);
 }
 
+TEST(online_of_the_broker_is_corrected_at_once_after_a_recent_leave)
+{
+    WILL(.is_old = true);
+    run(30);
+    restart(true);
+    read_state_topic((struct register_row){.serial = 1, .state = NAME_ONLINE});
+    run(4);
+    ck_assert_int_eq(agent.states, 2);
+}
+
 TEST(outdated_online_of_the_broker_is_corrected_after_leave_after)
 {
     WILL(.is_old = true);
-    run(1);
+    run(61);
     restart(true);
     read_state_topic((struct register_row){.serial = 1, .state = NAME_ONLINE});
     run(LEAVE_AFTER_S - 1);

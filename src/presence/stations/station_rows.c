@@ -17,6 +17,8 @@
 
 #include <sys/param.h>
 
+enum { RECENT_LEAVE_S = 60 };
+
 // Returns the serial that the row had at its last event. Sleeping and waking have raised the serial
 // since a join, whose own serial was its time, unless a clock was wrong.
 static int64_t event_serial(const struct register_row *row)
@@ -369,6 +371,13 @@ static bool complete_state(const struct register_entry *entry, struct register_r
     return state->since_ms > entry->row.since_ms;
 }
 
+// Rule R6: the state topic of a recent leave was probably never written, as when the agent has
+// stopped in a mass failure.
+static bool has_just_left(const struct station_publisher *p, const struct register_entry *entry)
+{
+    return time_distance(p->stations->now.ms, entry->row.since_ms) < RECENT_LEAVE_S * MS_PER_S;
+}
+
 // Rule R6: an agent takes the later changes from the state topics, and writes the others again.
 void station_publisher_read(struct station_publisher *p, const char *name,
                             const struct register_row *state)
@@ -395,7 +404,7 @@ void station_publisher_read(struct station_publisher *p, const char *name,
         // broker that refuses state topics, and so has slowed their pace, gets no hold, because
         // that fault must be reported soon.
         const bool lacks_leave = name_is_joined(row.state) && entry->row.state == NAME_OFFLINE;
-        if (lacks_leave && names->states.pace.slowness == 0) {
+        if (lacks_leave && !has_just_left(p, entry) && names->states.pace.slowness == 0) {
             state_topics_hold(names, entry, true);
         }
         return;
