@@ -84,6 +84,19 @@ static bool has_work(const struct agent_group *group)
            shard_holder_has_program(group);
 }
 
+// Without a leader, each host that merely reports who is there would record the same loss.
+static bool only_reports_presence(const struct agent_group *group)
+{
+    const uint64_t presence = UINT64_C(1) << HOOK_EVENT_ALERT | UINT64_C(1) << ACTOR_EVENT_JOIN |
+                              UINT64_C(1) << ACTOR_EVENT_LEAVE;
+    for (int i = 0; i < group->settings->hook_count; i++) {
+        if ((group->settings->hooks[i].events & ~presence) != 0) {
+            return false;
+        }
+    }
+    return !group->is_steady && !group->retains_lease && !shard_holder_has_program(group);
+}
+
 // --- The verdict ---------------------------------------------------------------------------------
 
 // Returns the newest entry of `begin`, unless its end, which is the next cause, has followed.
@@ -169,10 +182,13 @@ static void follow_verdict(struct group_history *history)
     } else {
         follow_condition(history, INCIDENT_FAILED, sentences[INCIDENT_FAILED]);
     }
-    if (!has_failed) {
-        follow_condition(history, INCIDENT_REDUNDANCY_LOST, sentences[INCIDENT_REDUNDANCY_LOST]);
-        follow_condition(history, INCIDENT_SHARD_FAILED, sentences[INCIDENT_SHARD_FAILED]);
+    if (has_failed) {
+        return;
     }
+    if (!only_reports_presence(group)) {
+        follow_condition(history, INCIDENT_REDUNDANCY_LOST, sentences[INCIDENT_REDUNDANCY_LOST]);
+    }
+    follow_condition(history, INCIDENT_SHARD_FAILED, sentences[INCIDENT_SHARD_FAILED]);
 }
 
 static void follow_job(struct group_history *history)
