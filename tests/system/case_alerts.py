@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: MIT
 """The event `alert` with real agents. tests/sim/test_alerts.c has the rules of who sends."""
 
+import contextlib
 import json
+import os
 import pathlib
 import re
 import shutil
 import socketserver
+import subprocess
 
 import api
 import manual
@@ -13,7 +16,9 @@ from case_serf import start_agents
 from case_udp import start_lan
 from cases import SERF, case
 from clock import check, now, wait_until
-from ctl import ask, ctl
+from ctl import ask, ctl, start_agent
+from processes import preloading
+from proxy import Proxy
 from station_reports import await_cause, report, start_keeper
 from stored_fleet import store_fleet
 from subscriber import stored_agent
@@ -63,6 +68,80 @@ def two_agents_send_one_alert(world: World) -> None:
     check(chat.taken[-1]["text"].count("127.0.0.1") == 1, f"the address is repeated: {chat.taken[-1]}")
     world.broker.start()
     check(await_names(world, lambda: chat.taken, body["names"])["gone"] == [], chat.taken)
+
+
+@case(seconds=55, timing=DEFAULTS, long_lease=True, partitioned=True, slack=0.05)
+def agent_that_is_cut_off_repeats_no_alert(world: World) -> None:
+    """The request of an agent is stuck on its way to the broker, so the silence of the sender means nothing."""
+    world.start_broker()
+    chat, proxy = Webhook(world), Proxy(world.broker.port)
+    world.stack.callback(proxy.close)
+    options = "--alert-wait=3", "--alert-interval=1", "--alert-repeat=0", f"--on=alert={chat.url}"
+    stored_agent(world, "a", *options)
+    await_names(world, lambda: chat.taken, [])
+    other = stored_agent(world, "b", *options, "--profile=minimal", url=proxy.url)
+    world.wait("the other's list", 15,
+               lambda: not any(map(api.ask(other.socket, "/v1/groups/g")[1].get, ("outdated", "unconfirmed"))))
+    proxy.cut()
+    wait_until(now() + 30)
+    check([body["node"] for body in chat.taken] == ["a"], chat.taken)
+    proxy.heal()
+    world.wait("the receipt", 15, lambda: list(world.dir.glob("b/*.alerts")))
+    check([body["node"] for body in chat.taken] == ["a"], chat.taken)
+
+
+def slow_disk(world, switch):
+    """Returns the variables of an agent whose flushes take a millisecond for each byte in the file `switch`."""
+    shim = world.dir / "slow_flush.so"
+    subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", shim, manual.ROOT / "tests/system/slow_flush.c"], check=True)
+    sanitizer = f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"
+    return preloading(shim), f"SLOW_FLUSH={switch}", sanitizer
+
+
+def has_stored(world, pattern, text):
+    with contextlib.suppress(FileNotFoundError):  # a draft is renamed
+        return any(text in file.read_text().replace(" ", "") for file in world.dir.glob(pattern))
+    return False
+
+
+@case(seconds=20, timing=TOLERANT, long_lease=True)
+def alert_does_not_outlast_a_suspend(world: World) -> None:
+    """An agent is suspended while its alarm waits for a slow disk, and the station returns meanwhile."""
+    world.start_broker()
+    chat, tap, slow = Webhook(world), world.tap("none"), world.dir / "slow"
+    (world.dir / "a").mkdir()
+    disk = "env", f"STATE_DIRECTORY={world.dir / 'a'}", *slow_disk(world, slow)
+    agent = start_agent(world, "a", "--stations", "--leave-after=0", *SOON, f"--on=alert={chat.url}", prefix=disk)
+    await_names(world, lambda: chat.taken, [])
+    report(tap, "p", **{"for": 600})
+    world.wait("the stored delivery", 10, lambda: has_stored(world, "a/*.alerts", '"hash":"'))
+    slow.write_bytes(bytes(1500))
+    report(tap, "p", gone="left")
+    world.wait("the stored attempt", 20, lambda: has_stored(world, "a/.*.alerts.new", '"hash":null'))
+    agent.freeze()
+    slow.unlink()
+    before = len(chat.taken)
+    report(tap, "p", **{"for": 600})
+    wait_until(now() + 5)
+    agent.thaw()
+    world.wait("the next alert", 30, lambda: chat.taken[before:])
+    check(chat.taken[before]["names"] == [], chat.taken[before:])
+
+
+@case(seconds=40, timing=STEADY, long_lease=True)
+def agent_with_only_alerts_records_no_lost_redundancy(world: World) -> None:
+    """Without a leader, only the agent that has a hook for incidents records that a member has failed."""
+    world.start_broker()
+    chat = Webhook(world)
+    hooks = {"a": ("--on=alert=true", "--on=join=true", "--on=leave=true"), "b": (f"--on=incident={chat.url}",), "c": ()}
+    agents = {name: stored_agent(world, name, "--never", *hooks[name]) for name in hooks}
+    world.wait("all members", 20, lambda: len(api.ask(agents["a"].socket, "/v1/groups/g/names")[1]["names"]) == 3)
+    agents["c"].kill()
+    await_cause(world, agents["a"], "member-silent", 60)
+    world.wait("the incident", 60, lambda: chat.taken)
+    wait_until(now() + 10)
+    authors = [entry["from"] for entry in ask(agents["a"], "history")]
+    check(authors == ["b"], authors)
 
 
 def report_a_stopped_agent(world):

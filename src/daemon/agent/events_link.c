@@ -132,6 +132,11 @@ struct brokers events_link_brokers(const struct actor_link *link)
     return brokers;
 }
 
+bool events_link_is_one_broker(const struct actor_link *link)
+{
+    return events_link_brokers(link).exists && actor_link_transports(link, NULL, NULL) == 1;
+}
+
 void events_link_on_up(struct events_link *link, void (*on_up)(void *context), void *context)
 {
     link->on_up = on_up;

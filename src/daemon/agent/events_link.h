@@ -21,6 +21,9 @@ struct brokers {
 };
 struct brokers events_link_brokers(const struct actor_link *link);
 
+// Whether the link's only transport is a broker.
+bool events_link_is_one_broker(const struct actor_link *link);
+
 // Sets a function that is called after each connect.
 void events_link_on_up(struct events_link *link, void (*on_up)(void *context), void *context);
 

@@ -15,6 +15,7 @@
 #include "daemon/register/register_query.h"
 #include "daemon/verdict/monitor.h"
 
+#include "asyncactor/client.h"
 #include "asyncactor/voting.h"
 
 #include <inttypes.h>
@@ -47,6 +48,8 @@ struct group_alerts {
     struct stored_record file;
     bool is_unsaved;
     uv_timer_t timer;
+    int64_t ran_ns;  // when the timer last ran
+    int64_t woke_ns; // when it last ran after a suspend
     struct alert_names names;
     uint64_t revision; // of the register, at the last survey
     int64_t review_ns; // of the next survey at the latest
@@ -237,6 +240,20 @@ static void save(struct group_alerts *alerts)
     alerts->is_unsaved = false;
 }
 
+static void note_member(void *has_member, const struct actor_other *other)
+{
+    if (other->back_by_ns == 0) {
+        *(bool *)has_member = true;
+    }
+}
+
+static bool needs_ack(const struct agent_group *group)
+{
+    bool has_member = false;
+    actor_others(group->actor, note_member, &has_member);
+    return has_member && events_link_is_one_broker(group->agent->link);
+}
+
 // Returns the next deadline.
 static int64_t step(struct receiver *to, const struct alert_times *times, struct alert_input input)
 {
@@ -246,6 +263,8 @@ static int64_t step(struct receiver *to, const struct alert_times *times, struct
     update_news(to, times);
     const struct alert_facts facts = {.times = *times,
                                       .ready_ns = notifier_ready_ns(&to->notifier),
+                                      .acked_ns = actor_link_proven(group->agent->link),
+                                      .needs_ack = needs_ack(group),
                                       .self = self,
                                       .is_hearing = register_blindness(group) == NULL,
                                       .is_caught_up =
@@ -267,11 +286,31 @@ static int64_t step(struct receiver *to, const struct alert_times *times, struct
         alert_tell_encode(&effects.tell, to->key, bytes);
         actor_tell(group->actor, bytes, sizeof bytes);
     }
+    if (effects.wants_ack) {
+        actor_link_prove(group->agent->link);
+    }
     if (effects.send != ALERT_NONE) {
         to->message = compose(to, times, NULL);
         to->send_by_ns = times->now_ns + STORE_NS;
     }
     return effects.deadline_ns;
+}
+
+static bool has_missed_timer(const struct group_alerts *alerts, int64_t now_ns)
+{
+    return now_ns - alerts->ran_ns > POLL_NS + REGISTER_STALL_GAPS * alerts->group->state.gap_ns;
+}
+
+// AL5: whether a suspend has come since the message was composed. A socket's callback may ask
+// before the timer has noticed that.
+static bool is_outdated(void *context)
+{
+    const struct receiver *to = context;
+    if (to->is_testing) {
+        return false;
+    }
+    return to->sender.attempted_ns < to->alerts->woke_ns ||
+           has_missed_timer(to->alerts, clock_boottime_ns());
 }
 
 // AL1: the file says "unknown" before the message leaves. Returns when to call again.
@@ -322,6 +361,11 @@ static void on_timer(uv_timer_t *timer)
     const struct alert_times times = times_of(alerts->group);
     const int64_t now_ns = times.now_ns;
     int64_t due_ns = now_ns + POLL_NS;
+    if (has_missed_timer(alerts, now_ns)) {
+        alerts->woke_ns = now_ns;
+    }
+    alerts->ran_ns = now_ns;
+
     refresh(alerts, &times);
     alerts->has_composed = false;
     FOR_RECEIVERS (to, alerts) {
@@ -397,7 +441,8 @@ static struct receiver *new_receiver(struct group_alerts *alerts, const struct h
     }
     to->alerts = alerts;
     to->key = key;
-    to->notifier = (struct notifier){.events = "alert", .ended = on_ended, .context = to};
+    to->notifier = (struct notifier){
+        .events = "alert", .ended = on_ended, .is_outdated = is_outdated, .context = to};
     to->news = (struct alert_news){.alarm_ns = ALERT_NEVER, .other_ns = ALERT_NEVER};
     if (!alert_names_attach(&alerts->names, &to->follower) ||
         !notifier_open(&to->notifier, actor_link_loop(alerts->group->agent->link),

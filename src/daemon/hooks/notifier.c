@@ -163,6 +163,12 @@ static const char *run_program(struct notifier *notifier, const char *json)
     return error != 0 ? strerror(-error) : NULL;
 }
 
+static bool is_outdated(void *context)
+{
+    const struct notifier *notifier = context;
+    return notifier->is_outdated != NULL && notifier->is_outdated(notifier->context);
+}
+
 void notifier_begin(struct notifier *notifier, enum notifier_limit limit)
 {
     notifier->is_sending = true;
@@ -177,6 +183,8 @@ void notifier_send(struct notifier *notifier, const char *json, enum notifier_li
     notifier_begin(notifier, limit);
     if (json == NULL) {
         error = "out of memory";
+    } else if (is_outdated(notifier)) {
+        error = HTTP_OUTDATED;
     } else if (hook_action_is_bare_url(&notifier->task)) {
         error = "this looks like a URL, but https:// is missing at its start";
     } else if (notifier->task.words != NULL) {
@@ -240,7 +248,11 @@ bool notifier_open(struct notifier *notifier, struct uv_loop_s *loop, const char
     notifier->target =
         http_target_new(notifier->client, notifier->task.url, notifier->task.timeout_ns / NS_PER_MS,
                         on_response, notifier);
-    return notifier->target != NULL;
+    if (notifier->target == NULL) {
+        return false;
+    }
+    http_target_drop_outdated(notifier->target, is_outdated);
+    return true;
 }
 
 void notifier_close(struct notifier *notifier)

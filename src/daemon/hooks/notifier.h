@@ -29,6 +29,8 @@ struct notifier {
     const char *events; // for the log
     int number;         // among the group's hooks, from 1; 0: no hook, and failures are not logged
     notifier_ended_fn *ended;
+    // Is asked just before a message leaves, and true lets the attempt fail instead. May be NULL.
+    bool (*is_outdated)(void *context);
     void *context;
     // For a message that is soon outdated: which HTTP statuses reject it. Retry-After is then
     // ignored. NULL: only the statuses that blame the content.

@@ -45,6 +45,7 @@ struct http_target {
     CURLcode result;
     char error[CURL_ERROR_SIZE];
     http_response_fn *on_response;
+    bool (*is_outdated)(void *context);
     void *context;
     int64_t timeout_ms;
     bool uses_folder;                  // of certificate authorities, and not their bundle
@@ -143,6 +144,9 @@ static void finish(CURL *easy, CURLcode result)
 
     if (target->first_error[0] != '\0' && is_authority_unknown(easy)) {
         snprintf(error, sizeof error, "%s", target->first_error);
+    }
+    if (result == CURLE_ABORTED_BY_CALLBACK) {
+        snprintf(error, sizeof error, "%s", HTTP_OUTDATED);
     }
     target->on_response(target->context, (int)status, error);
 }
@@ -318,6 +322,24 @@ struct http_target *http_target_new(struct http_client *client, const char *url,
 void http_target_forbid_reuse(struct http_target *target)
 {
     curl_easy_setopt(target->easy, CURLOPT_FORBID_REUSE, 1L);
+}
+
+// NOLINTNEXTLINE(readability-non-const-parameter): libcurl defines the type
+static int on_connected(void *context, char *ip, char *local_ip, int port, int local_port)
+{
+    const struct http_target *target = context;
+    (void)ip;
+    (void)local_ip;
+    (void)port;
+    (void)local_port;
+    return target->is_outdated(target->context) ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+}
+
+void http_target_drop_outdated(struct http_target *target, bool (*is_outdated)(void *context))
+{
+    target->is_outdated = is_outdated;
+    curl_easy_setopt(target->easy, CURLOPT_PREREQFUNCTION, on_connected);
+    curl_easy_setopt(target->easy, CURLOPT_PREREQDATA, target);
 }
 
 void http_target_free(struct http_target *target)

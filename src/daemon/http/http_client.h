@@ -37,6 +37,12 @@ struct http_target *http_target_new(struct http_client *client, const char *url,
 // does.
 void http_target_forbid_reuse(struct http_target *target);
 
+#define HTTP_OUTDATED "the message was outdated before it could be sent"
+
+// Asks `is_outdated`, with the target's context, when a request has its connection and nothing is
+// sent yet. True ends the request with the error HTTP_OUTDATED.
+void http_target_drop_outdated(struct http_target *target, bool (*is_outdated)(void *context));
+
 // Aborts a request in flight. Accepts NULL.
 void http_target_free(struct http_target *target);
 

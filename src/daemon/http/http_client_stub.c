@@ -31,6 +31,12 @@ void http_target_forbid_reuse(struct http_target *target)
     (void)target;
 }
 
+void http_target_drop_outdated(struct http_target *target, bool (*is_outdated)(void *context))
+{
+    (void)target;
+    (void)is_outdated;
+}
+
 void http_target_free(struct http_target *target)
 {
     (void)target;

@@ -43,6 +43,10 @@ bool register_is_caught_up(const struct agent_group *group)
     if (register_blindness(group) != NULL || self->hearing.began_ns == 0) {
         return false;
     }
+    // After a stall, another callback may run before hearing_update() has noticed the stall.
+    if (is_stall(group, clock_boottime_ns() - self->hearing.checked_ns)) {
+        return false;
+    }
     if (self->has_stations && self->stations.progress != STATIONS_CAUGHT_UP) {
         return false;
     }
@@ -122,11 +126,7 @@ json_t *register_unconfirmed_json(const struct agent_group *group)
     if (register_doubt(group) != NULL) {
         return NULL;
     }
-
-    // After a stall, a request may be handled before hearing_update() has noticed the stall.
-    const int64_t pause_ns = clock_boottime_ns() - group->names->hearing.checked_ns;
-    if (is_stall(group, pause_ns) || !register_is_caught_up(group) ||
-        awaits_publisher(group->names)) {
+    if (!register_is_caught_up(group) || awaits_publisher(group->names)) {
         return json_string("this agent is catching up after its start or an interruption");
     }
     if (is_server_silent(group)) {

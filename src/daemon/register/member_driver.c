@@ -99,12 +99,6 @@ static void step(struct group_register *self, struct member_input input)
     self->members_ns = member_register_step(&self->members, &input);
 }
 
-// Only a broker sends wills, and only the group's single transport can take all members with it.
-static bool has_only_broker(const struct actor_link *link)
-{
-    return events_link_brokers(link).exists && actor_link_transports(link, NULL, NULL) == 1;
-}
-
 // Returns what the broker has done wrong with the published batch, or NULL.
 static const char *check_batch(struct group_register *self, struct member_facts *facts)
 {
@@ -174,7 +168,9 @@ static void update_facts(struct group_register *self)
     facts->is_connected = brokers.is_up;
     facts->is_acked = acked_ns == 0 || acked_ns >= self->published_ns;
     update_outcome(self);
-    facts->has_only_broker = has_only_broker(link);
+    // Only a broker sends wills, and only the group's single transport can take all members with
+    // it.
+    facts->has_only_broker = events_link_is_one_broker(link);
     facts->acked_request_ns = facts->has_only_broker ? actor_link_proven(link) : facts->now.ns;
     facts->discovery_ns =
         actor_discovery_time(group->actor, self->members.names.counts[NAME_ONLINE]);

@@ -14,6 +14,7 @@
 enum {
     // The time for a request and its response, and the precision of a receipt's age.
     RESPONSE_GAPS = 2,
+    ACK_POLLS = 8,     // how often in a gap a requester looks for the broker's acknowledgement
     CONNECT_GAPS = 4,  // an agent that is merely connecting is not blind, however short the wait
     BLIND_SENDERS = 2, // two plain members report blindness, since one may share the broker's host
     GATHER_WAITS = 6,  // changes gather for at most so many `alert-wait`
@@ -85,7 +86,7 @@ static int64_t draw_delay_ns(struct alert_sender *s, const struct alert_facts *f
 static void end_round(struct alert_sender *s)
 {
     s->request_ns = s->response_ns = ALERT_NEVER;
-    s->unanswered_ns = ALERT_NEVER;
+    s->unanswered_ns = s->unacked_ns = ALERT_NEVER;
     s->is_retrying = false;
 }
 
@@ -364,7 +365,7 @@ static void on_request(struct alert_sender *s, const struct alert_facts *facts,
         int64_t later_ns = now_ns + draw_delay_ns(s, facts);
         int64_t earliest_ns = now_ns + (RESPONSE_GAPS + 1) * facts->times.gap_ns;
         s->request_ns = MAX(s->request_ns, MAX(later_ns, earliest_ns));
-        s->response_ns = ALERT_NEVER;
+        s->response_ns = s->unacked_ns = ALERT_NEVER;
     }
 }
 
@@ -539,6 +540,19 @@ static bool needs_second_request(const struct alert_sender *s, const struct aler
     return requested_ns - facts->times.wait_ns < s->unanswered_ns;
 }
 
+// AL3: silence is no consent while the request may be stuck on its way to the broker. The wait for
+// a response therefore begins again until the acknowledgement has come.
+static void follow_ack(struct alert_sender *s, const struct alert_facts *facts)
+{
+    if (s->unacked_ns == ALERT_NEVER) {
+        return;
+    }
+    s->response_ns = facts->times.now_ns + RESPONSE_GAPS * facts->times.gap_ns;
+    if (!facts->needs_ack || facts->acked_ns >= s->unacked_ns) {
+        s->unacked_ns = ALERT_NEVER;
+    }
+}
+
 // AL3: a message is due, but an agent without the sender role first sends a request.
 static void request_first(struct alert_sender *s, const struct alert_facts *facts,
                           struct alert_effects *effects)
@@ -547,6 +561,7 @@ static void request_first(struct alert_sender *s, const struct alert_facts *fact
     if (s->request_ns == ALERT_NEVER) {
         s->request_ns = now_ns + draw_delay_ns(s, facts);
     }
+    follow_ack(s, facts);
     if (now_ns >= s->response_ns && needs_second_request(s, facts)) {
         s->request_ns = MIN(s->unanswered_ns, now_ns) + facts->times.wait_ns;
         s->response_ns = ALERT_NEVER;
@@ -559,6 +574,14 @@ static void request_first(struct alert_sender *s, const struct alert_facts *fact
         s->response_ns = now_ns + RESPONSE_GAPS * facts->times.gap_ns;
         s->unanswered_ns = MIN(s->unanswered_ns, now_ns);
         send_request(s, facts, false, effects);
+        if (facts->needs_ack) {
+            s->unacked_ns = now_ns;
+            effects->wants_ack = true;
+        }
+    }
+    if (s->unacked_ns != ALERT_NEVER) {
+        effects->deadline_ns = now_ns + facts->times.gap_ns / ACK_POLLS;
+        return;
     }
     send_at(s, facts, s->response_ns, ALERT_STATE, effects);
 }

@@ -75,6 +75,10 @@ struct alert_tell {
 struct alert_facts {
     struct alert_times times;
     int64_t ready_ns; // no attempt may begin before this time
+    // The broker has acknowledged what this agent has sent up to this time. It counts only with
+    // `needs_ack`, which says that requests reach other members through one broker.
+    int64_t acked_ns;
+    bool needs_ack;
     const char *self;
     bool is_hearing;         // this agent hears all its sources
     bool is_caught_up;       // this agent has caught up, which implies `is_hearing`
@@ -109,6 +113,7 @@ struct alert_effects {
     enum alert_message send;
     bool has_tell;
     struct alert_tell tell;
+    bool wants_ack; // the caller requests the broker's acknowledgement after `tell`
     int64_t deadline_ns;
 };
 
@@ -129,6 +134,7 @@ struct alert_sender {
     int64_t resume_ns;     // no request is sent earlier; ALERT_NEVER until the agent has caught up
     int64_t exceeds_ns;    // since when more names are missing than were delivered
     int64_t request_ns;    // when the next request is due
+    int64_t unacked_ns;    // when that request was sent, while it lacks its acknowledgement
     int64_t response_ns;   // the end of the wait for the response to that request
     int64_t unanswered_ns; // when a plain member sent the first request that has no response
     int64_t failing_ns;    // since when a station agent has been unable to deliver
