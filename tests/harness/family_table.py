@@ -13,7 +13,7 @@ def table(actord: str) -> str:
     command = [actord, "--check", "-t", "mqtt://127.0.0.1:1", "-g", "g", "--watch", "auto"]
     output = subprocess.run(command, capture_output=True, text=True, check=True).stdout
     rows = [[column.capitalize() for column in COLUMNS], ["---"] * len(COLUMNS)]
-    for line in re.findall(r"^  watch (\S+, family .*)", output, re.MULTILINE):
+    for line in re.findall(r"^  watch (\S+, family (?!.*, names ).*)", output, re.MULTILINE):
         parts = dict(part.split(" ", 1) for part in f"filter {line}".split(", "))
         rows.append([", ".join(f"`{word}`" for word in parts.get(key, "").split("|") if word) for key in COLUMNS])
     return "".join(f"| {' | '.join(row)} |\n" for row in rows)

@@ -155,7 +155,7 @@ def watch_takes_own_words(world):
     rows = await_states(world, agent.socket, states, "plant")
     check(rows["south-pump1"]["tags"] == {"site": "south"} and not agent.said("warning.*watch "), (rows, agent.log))
     done = world.run("--check", "-t", world.url, "--watch", "sites/+/+/status")
-    check(done.returncode == 0 and "hide a dead one" in done.stderr, done)
+    check(done.returncode != 0 and "hide a dead one" in done.stderr, done)
 
 
 @case(seconds=5, timing=TOLERANT, long_lease=True)
@@ -164,8 +164,8 @@ def watch_takes_prefix_and_names(world):
     world.start_broker()
     agent, tap = start_recipe(world, "home", manual.block("devices-families")), world.tap("none")
     topics = {"shellies/shellyht-1/online": "true", "shellyplusht-2/online": "true", "relay/online": "true",
-              "House/Bath/tele/fan/LWT": "Online"}
-    batteries = dict.fromkeys(("shellyht-1", "shellyplusht-2"), "online")
+              "shellies/shellyflood-3/online": "true", "House/Bath/tele/fan/LWT": "Online"}
+    batteries = dict.fromkeys(("shellyht-1", "shellyplusht-2", "shellyflood-3"), "online")
     retain(tap, topics)
     await_states(world, agent.socket, {**batteries, "relay": "online", "fan": "online"}, "home")
     retain(tap, {topic: "false" if word == "true" else "Offline" for topic, word in topics.items()})

@@ -48,6 +48,9 @@ static const struct {
 } refusals[] = {
     {"tasmato", "auto, tasmota, esphome"},
     {"a/b", "needs a +"},
+    {"a/+/+", "needs a `name`"},
+    {"{'topic':'a/+/+/s','every':5}", "needs a `name`"},
+    {"{'topic':'a/+/+/+','every':5}", "needs a `name`"},
     {"{'topic':'a/+','family':'wled'}", "or else"},
     {"{'topic':'a/+','name':'{2}'}", "placeholder"},
     {"{'topic':'a/+','name':'x{'}", "placeholder"},
@@ -132,6 +135,75 @@ TEST(names_limit_a_watch_and_put_it_first)
         ck_assert_uint_eq(watches_find(&watches, cases[i].topic)->every_s, cases[i].every_s);
     }
     ck_assert_str_eq(filter_of("a/b/online"), "");
+}
+
+static const char *name_of(const char *topic)
+{
+    static char name[WATCH_TEXT_BYTES];
+    const struct watch *watch = watches_find(&watches, topic);
+    return watch != NULL && watch_name(watch, topic, name) ? name : "";
+}
+
+TEST(last_level_of_readings_is_no_part_of_the_name)
+{
+    add("{'topic':'a/+/+','every':5}");
+    ck_assert_str_eq(name_of("a/x/battery"), "x");
+}
+
+TEST(gateway_has_its_prefix_only_beside_another)
+{
+    add("{'family':'zigbee2mqtt','prefix':'a/{1}/'}");
+    add("{'family':'zigbee2mqtt','prefix':'a/{1}','names':'door'}");
+    ck_assert_str_eq(name_of("a/{1}/bridge/state"), "bridge");
+    add("auto");
+    ck_assert_str_eq(name_of("a/{1}/bridge/state"), "a-{1}-bridge");
+    ck_assert_str_eq(name_of("a/{1}/lamp/availability"), "lamp");
+    ck_assert_str_eq(name_of("zigbee2mqtt/bridge/state"), "bridge");
+}
+
+#define UMLAUTS "\u00e4\u00e4\u00e4\u00e4\u00e4\u00e4\u00e4\u00e4\u00e4"
+
+TEST(zigbee_name_may_be_deep_or_long)
+{
+    char first[REGISTER_NAME_BYTES];
+    add("auto");
+    ck_assert_str_eq(name_of("zigbee2mqtt/a/b/c/d/e/availability"), "a-b-c-d-e");
+    ck_assert_str_eq(name_of("zigbee2mqtt/" UMLAUTS UMLAUTS UMLAUTS "0123456789/availability"),
+                     UMLAUTS UMLAUTS UMLAUTS "0123456789");
+    const char *name = name_of("zigbee2mqtt/" UMLAUTS UMLAUTS UMLAUTS UMLAUTS "1/availability");
+    ck_assert(register_parse_name(name, strlen(name), first));
+    ck_assert_ptr_nonnull(strstr(first, UMLAUTS UMLAUTS UMLAUTS "-"));
+    ck_assert_str_ne(name_of("zigbee2mqtt/" UMLAUTS UMLAUTS UMLAUTS UMLAUTS "2/availability"),
+                     first);
+}
+
+static const struct {
+    const char *sections[2], *topic;
+    uint32_t every_s;
+} sleepers[] = {
+    {{"auto"}, "shellies/shellyht-1/online", 43200},
+    {{"auto", "shelly"}, "shellyplusht-1/online", 43200},
+    {{"shelly", "auto"}, "shellies/shelly1-1/online", 0},
+    {{"auto", "{'topic':'shellies/+/#','every':5}"}, "shellies/shellyht-1/online", 5},
+    {{"auto", "{'family':'shelly','names':'*ht*','every':5}"}, "shellyplusht-1/online", 5},
+    {{"{'family':'shelly','names':'*ht*'}"}, "shellyplusht-1/online", 0},
+    {{"{'family':'shelly','prefix':'a'}"}, "a/shellyplusht-1/online", 0},
+};
+
+static void add_sections(const char *const sections[2])
+{
+    add(sections[0]);
+    if (sections[1] != NULL) {
+        add(sections[1]);
+    }
+}
+
+TEST(shelly_sensor_is_a_battery_device_unless_a_watch_says_otherwise, .loops = COUNT(sleepers))
+{
+    add_sections(sleepers[_i].sections);
+    const struct watch *watch = watches_find(&watches, sleepers[_i].topic);
+    ck_assert_uint_eq(watch->every_s, sleepers[_i].every_s);
+    ck_assert_int_eq(watch->ignores_wills, sleepers[_i].every_s == 43200);
 }
 
 TEST(filters_of_a_group_are_limited)
@@ -392,10 +464,7 @@ static const struct {
 
 TEST(story_ends_in_its_state, .loops = COUNT(stories))
 {
-    add(stories[_i].sections[0]);
-    if (stories[_i].sections[1] != NULL) {
-        add(stories[_i].sections[1]);
-    }
+    add_sections(stories[_i].sections);
     play(stories[_i].story);
     ck_assert_int_eq(device() != NULL ? device()->row.state : NAME_UNKNOWN, stories[_i].state);
 }
@@ -407,14 +476,14 @@ static bool has_details(const char *part)
 
 TEST(tags_add_up_and_follow_the_settings)
 {
-    add("{'topic':'+/+/t','every':10,'tag':['site={1}','old=1']}");
+    add("{'topic':'+/+/t','name':'{2}','every':10,'tag':['site={1}','old=1']}");
     add("wled");
     play("north/x/t=5 wled/x/status=online");
     ck_assert(has_details("{'site':'north','old':'1','family':'wled'}"));
     play("north/x/t=6");
     ck_assert_str_eq(reading.details, "");
     watches_free(&watches);
-    add("{'topic':'+/+/t','every':10,'tag':'site=far {1}'}");
+    add("{'topic':'+/+/t','name':'{2}','every':10,'tag':'site=far {1}'}");
     play("north/x/t=5");
     ck_assert(has_details("{'site':'far north'}"));
 }
@@ -518,7 +587,7 @@ TEST(name_without_a_stored_topic_fills_the_filter)
 {
     char topic[WATCH_TEXT_BYTES];
     add("a/+/s");
-    add("a/+/+");
+    add("{'topic':'a/+/+','name':'{1}'}");
     ck_assert(!watch_word_topic(&watches.all[1], "x", NULL, topic));
     ck_assert(watch_word_topic(&watches.all[0], "x", NULL, topic));
     ck_assert_str_eq(topic, "a/x/s");

@@ -208,7 +208,10 @@ static void print_watch(const struct watch *watch)
     if (watch->every_s != 0) {
         printf(", every %u s", (unsigned)watch->every_s);
     }
-    if (watch->name != NULL) {
+    char gateway[WATCH_TEXT_BYTES];
+    if (watch->is_named_by_prefix && watch_name(watch, watch->topic, gateway)) {
+        printf(", name %s", printable_text(gateway).text);
+    } else if (watch->name != NULL) {
         printf(", name %s", printable_text(watch->name).text);
     }
     print_watch_list("names", &watch->names);

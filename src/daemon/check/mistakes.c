@@ -372,13 +372,7 @@ static void review_watch(const struct review *review, const char *where, const s
     review_watch_list(review, where, "online", &watch->online);
     review_watch_list(review, where, "offline", &watch->offline);
     review_watch_list(review, where, "tag", &watch->tags);
-    if (watch_is_ambiguous(watch)) {
-        diagnostics_add(review->warnings, where,
-                        "only the first + of the watch %s is the name, so a living device can "
-                        "hide a dead one; set name = \"{1}-{2}\", or \"{1}\" to keep the names",
-                        printable_text(watch->topic).text);
-    }
-    if (watch->every_s != 0 && watch->row != NULL && family_reports_only_changes(watch->row)) {
+    if (watch->every_s != 0 && family_is_zigbee(watch->row)) {
         diagnostics_add(
             review->warnings, where,
             "the family %s publishes a state only when it changes, so `every` lets "

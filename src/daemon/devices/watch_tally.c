@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "watch_tally.h"
 
+#include "daemon/devices/rules/watch_families.h"
+
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -51,9 +53,11 @@ void watch_tally_warn_idle(const struct watch_tally *tallies, const struct watch
         uint64_t messages = 0;
         for (; next < watches->count && watches->all[next].section == first->section; next++) {
             const size_t used = strlen(filters);
-            snprintf(filters + used, sizeof filters - used, "%s%s", used > 0 ? ", " : "",
-                     watches->all[next].topic);
             messages += tallies[next].messages;
+            if (!family_is_for_batteries(watches->all[next].row)) { // those repeat a filter
+                snprintf(filters + used, sizeof filters - used, "%s%s", used > 0 ? ", " : "",
+                         watches->all[next].topic);
+            }
         }
         if (messages == 0 && !first->is_auto) {
             log_printf(ACTOR_LOG_WARNING,

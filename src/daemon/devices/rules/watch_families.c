@@ -7,6 +7,10 @@
 
 static const struct family_words plain = {.online = {{"online"}}, .offline = {{"offline"}}};
 static const struct family_words flag = {.online = {{"true"}}, .offline = {{"false"}}};
+static const struct family_words shelly_ht = {.online = {{"true"}},
+                                              .offline = {{"false"}},
+                                              .names = {{"shellyht*", "shellyplusht-*"}},
+                                              .every_s = 43200};
 static const struct family_words digit = {.online = {{"1"}}, .offline = {{"0"}}};
 static const struct family_words life = {.online = {{"*"}}};
 static const struct family_words birth = {.online = {{"*"}}, .has_bd_seq = true};
@@ -31,6 +35,10 @@ const struct family_row family_rows[] = {
     {"zigbee2mqtt", "zigbee2mqtt/+/+/+/availability", "{1}-{2}-{3}", &zigbee, FAMILY_MAY_USE, NULL},
     {"zigbee2mqtt", "zigbee2mqtt/+/+/+/+/availability", "{1}-{2}-{3}-{4}", &zigbee, FAMILY_MAY_USE,
      NULL},
+    {"zigbee2mqtt", "zigbee2mqtt/+/+/+/+/+/availability", "{1}-{2}-{3}-{4}-{5}", &zigbee,
+     FAMILY_MAY_USE, NULL},
+    {"shelly", "shellies/+/online", "{1}", &shelly_ht, FAMILY_NEEDS, NULL},
+    {"shelly", "+/online", "{1}", &shelly_ht, FAMILY_NEEDS, NULL},
     {"shelly", "shellies/+/online", "{1}", &flag, FAMILY_NEEDS, NULL},
     {"shelly", "+/online", "{1}", &flag, FAMILY_NEEDS, NULL},
     {"wled", "wled/+/status", "{1}", &plain, FAMILY_NEEDS, NULL},
@@ -54,10 +62,20 @@ const int family_row_count = ROWS;
 const char *family_after_prefix(const struct family_row *row, const char *filter)
 {
     // The first level is Zigbee2MQTT's setting `base_topic`.
-    return row->words == &zigbee ? strchr(filter, '/') + 1 : filter;
+    return family_is_zigbee(row) ? strchr(filter, '/') + 1 : filter;
 }
 
-bool family_reports_only_changes(const struct family_row *row)
+bool family_is_zigbee(const struct family_row *row)
 {
-    return row->words == &zigbee;
+    return row != NULL && row->words == &zigbee;
+}
+
+bool family_is_zigbee_gateway(const struct family_row *row)
+{
+    return family_is_zigbee(row) && strchr(row->topic, '+') == NULL;
+}
+
+bool family_is_for_batteries(const struct family_row *row)
+{
+    return row != NULL && row->words->every_s != 0;
 }

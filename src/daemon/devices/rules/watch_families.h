@@ -9,6 +9,9 @@ struct family_words {
     struct watch_list online, asleep, offline;
     bool may_be_json;
     bool has_bd_seq; // a Sparkplug birth or death
+    // With these, the row is only for the family's battery models, and ignores their wills.
+    struct watch_list names;
+    uint32_t every_s;
 };
 
 struct family_row {
@@ -25,8 +28,9 @@ extern const int family_row_count;
 // Returns the part of the row's filter that follows a `prefix`.
 const char *family_after_prefix(const struct family_row *row, const char *filter);
 
-// Whether the row's topic gets a message only when the device's state changes, however it is
-// powered.
-bool family_reports_only_changes(const struct family_row *row);
+// These accept NULL, the row of a watch with a `topic`.
+bool family_is_zigbee(const struct family_row *row);
+bool family_is_zigbee_gateway(const struct family_row *row);
+bool family_is_for_batteries(const struct family_row *row);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/util/time_units.h"
 #include "watch_families.h"
 
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -81,6 +82,14 @@ bool watch_has_name(const struct watch *watch, const char *name)
     return !is_limited(watch);
 }
 
+bool watch_selects_name(const struct watch *watch, const char *name)
+{
+    if (is_limited(watch)) {
+        return watch_has_name(watch, name);
+    }
+    return watch->name != NULL && strcmp(watch->name, name) == 0;
+}
+
 const struct watch *watches_find(const struct watches *watches, const char *topic)
 {
     for (int i = 0; i < watches->count; i++) {
@@ -145,9 +154,39 @@ bool watch_expand(const struct watch *watch, const char *pattern, const char *to
     return true;
 }
 
+// Turns PREFIX/bridge/state into PREFIX-bridge.
+static void name_gateway(const char *topic, char name[WATCH_TEXT_BYTES])
+{
+    snprintf(name, WATCH_TEXT_BYTES, "%.*s", (int)(strrchr(topic, '/') - topic), topic);
+    for (char *slash = strchr(name, '/'); slash != NULL; slash = strchr(slash, '/')) {
+        *slash = '-';
+    }
+}
+
+// Replaces the end of a name that is too long by a hash of the whole.
+static void shorten(char name[WATCH_TEXT_BYTES])
+{
+    if (strlen(name) <= NAME_MAX_BYTES) {
+        return;
+    }
+    size_t kept = NAME_MAX_BYTES - strlen("-01234567");
+    while (kept > 0 && ((uint8_t)name[kept] & 0xc0) == 0x80) { // inside a character of UTF-8
+        kept--;
+    }
+    snprintf(name + kept, WATCH_TEXT_BYTES - kept, "-%08" PRIx32, fnv1a32_text(name));
+}
+
 bool watch_name(const struct watch *watch, const char *topic, char name[WATCH_TEXT_BYTES])
 {
-    return watch_expand(watch, watch->name != NULL ? watch->name : "{1}", topic, name);
+    if (watch->is_named_by_prefix) {
+        name_gateway(watch->topic, name);
+    } else if (!watch_expand(watch, watch->name != NULL ? watch->name : "{1}", topic, name)) {
+        return false;
+    }
+    if (family_is_zigbee(watch->row)) {
+        shorten(name);
+    }
+    return true;
 }
 
 bool watch_has_same_prefix(const struct watch *watch, const struct watch *other)
@@ -161,11 +200,6 @@ bool watch_has_same_prefix(const struct watch *watch, const struct watch *other)
 bool watch_has_state_topic(const struct watch *watch)
 {
     return watch->every_s == 0 && strchr(watch->topic, '#') == NULL;
-}
-
-bool watch_is_ambiguous(const struct watch *watch)
-{
-    return watch->name == NULL && count_wildcards(watch->topic) > 1;
 }
 
 static uint64_t hash_list(uint64_t hash, const struct watch_list *list)
@@ -241,6 +275,17 @@ static const char *name_error(const char *name, int wildcards)
         return "`name` must have 1 to 64 bytes, without /, + or #";
     }
     return pattern_error(name, wildcards);
+}
+
+// Whether the default name would ignore a + that can tell two devices apart.
+static bool is_ambiguous(const struct watch *watch, const char *filter)
+{
+    int wildcards = count_wildcards(filter);
+    // Among readings, the last level is the kind of reading.
+    if (watch->every_s != 0 && filter[strlen(filter) - 1] == '+') {
+        wildcards--;
+    }
+    return watch->name == NULL && wildcards > 1;
 }
 
 static const char *tags_error(const struct watch *watch, int wildcards)
@@ -354,11 +399,17 @@ static const char *parse_section(struct watch *watch, const char **topic)
     return tags_error(watch, *topic != NULL ? count_wildcards(*topic) : 0);
 }
 
+// Whether the section has `names`, as opposed to its family's row.
+static bool has_own_names(const struct watch *watch)
+{
+    return is_limited(watch) && !family_is_for_batteries(watch->row);
+}
+
 // A lower rank comes first.
 static int rank(const struct watch *watch)
 {
     enum { TOPIC, PREFIX, FAMILY, AUTO, KINDS };
-    const int first = is_limited(watch) ? 0 : KINDS;
+    const int first = has_own_names(watch) ? 0 : KINDS;
     if (watch->family == NULL) {
         return first + TOPIC;
     }
@@ -401,6 +452,10 @@ static const char *add_topic(struct watches *watches, struct watch watch, const 
     if (error != NULL) {
         return error;
     }
+    if (is_ambiguous(&watch, topic)) {
+        return "a topic with several + needs a `name`, or a living device could hide a dead one; "
+               "set name = \"{1}-{2}\", or \"{1}\" if the first + alone is the device";
+    }
     if (watch.prefix != NULL) {
         return "`prefix` needs a `family`; write it into the `topic`";
     }
@@ -429,9 +484,10 @@ static const char *unknown_family(void)
 // Returns the watch that follows the same devices by the same row, or NULL.
 static struct watch *find_twin(const struct watches *watches, const struct watch *watch)
 {
-    for (int i = 0; i < watches->count && !is_limited(watch); i++) {
+    for (int i = 0; i < watches->count && !has_own_names(watch); i++) {
         struct watch *other = &watches->all[i];
-        if (other->row == watch->row && !is_limited(other) && watch_has_same_prefix(watch, other)) {
+        if (other->row == watch->row && !has_own_names(other) &&
+            watch_has_same_prefix(watch, other)) {
             return other;
         }
     }
@@ -463,6 +519,15 @@ static const char *add_row(struct watches *watches, struct watch watch,
     if (watch.every_s != 0 && !has_telemetry && !is_limited(&watch)) {
         return "this family has no regular messages; put `every` into a watch with a `topic`, or "
                "list its battery devices in `names`";
+    }
+    if (family_is_for_batteries(row)) {
+        // These rows are for the family as a whole, at its usual place.
+        if (watch.prefix != NULL || is_limited(&watch)) {
+            return NULL;
+        }
+        watch.names = row->words->names;
+        watch.every_s = row->words->every_s;
+        watch.ignores_wills = true;
     }
     watch.row = row;
     const char *error = set_filter(&watch, has_telemetry ? row->telemetry : row->topic);
@@ -519,6 +584,28 @@ static const char *add_family(struct watches *watches, struct watch watch)
     return is_known ? NULL : unknown_family();
 }
 
+static bool has_other_gateway(const struct watches *watches, const struct watch *gateway)
+{
+    for (int i = 0; i < watches->count; i++) {
+        const struct watch *other = &watches->all[i];
+        if (other->row == gateway->row && strcmp(other->topic, gateway->topic) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Each Zigbee gateway calls itself `bridge`, so a living one would hide a dead one.
+static void distinguish_gateways(struct watches *watches)
+{
+    for (int i = 0; i < watches->count; i++) {
+        struct watch *watch = &watches->all[i];
+        if (family_is_zigbee_gateway(watch->row) && watch->prefix != NULL) {
+            watch->is_named_by_prefix = has_other_gateway(watches, watch);
+        }
+    }
+}
+
 const char *watches_add(struct watches *watches, const char *text)
 {
     if (watches->all == NULL) {
@@ -535,6 +622,7 @@ const char *watches_add(struct watches *watches, const char *text)
     if (error == NULL) {
         error = topic != NULL ? add_topic(watches, watch, topic) : add_family(watches, watch);
     }
+    distinguish_gateways(watches);
     json_decref(watch.section);
     return error;
 }

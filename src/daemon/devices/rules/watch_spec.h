@@ -30,10 +30,11 @@ struct watch {
     struct watch_list tags;                    // KEY=PATTERN
     uint32_t every_s;                          // 0: the device's reported state stays valid
     bool ignores_wills;
-    bool has_bare_words;    // they are never inside JSON
-    bool is_optional;       // a refusal of the filter is no fault
-    bool is_auto;           // other programs may use its topics
-    struct json_t *section; // owns the texts that the user has written
+    bool has_bare_words;     // they are never inside JSON
+    bool is_optional;        // a refusal of the filter is no fault
+    bool is_auto;            // other programs may use its topics
+    bool is_named_by_prefix; // a Zigbee gateway in a group that has several
+    struct json_t *section;  // owns the texts that the user has written
 };
 
 // In the order of precedence: sections with a topic, families with a prefix, other named families,
@@ -68,8 +69,8 @@ bool watch_has_same_prefix(const struct watch *watch, const struct watch *other)
 // Whether each message is expected to name the device's state.
 bool watch_has_state_topic(const struct watch *watch);
 
-// Whether the name ignores a + without the user having said so.
-bool watch_is_ambiguous(const struct watch *watch);
+// Whether the watch has the name in `names` or as its `name`, and not only by a wildcard.
+bool watch_selects_name(const struct watch *watch, const char *name);
 
 // Covers all that decides about names and states.
 uint64_t watch_hash(const struct watch *watch);
