@@ -54,7 +54,7 @@ bool flush_is_due(const struct flush_mark *mark, const struct register_entry *en
         return false;
     }
     const struct flush_mark present = flush_mark(entry);
-    if (present.digest != mark->digest) {
+    if (present.digest != mark->digest || mark->is_outdated) {
         return true;
     }
     // A name that was heard again is entitled to another grace period, which a crash must not take

@@ -11,6 +11,7 @@ struct flush_mark {
     uint32_t digest;  // a hash of the facts that must survive a crash
     uint32_t for_s;   // the stored report interval or sleep
     bool lacks_grace; // the stored name gets no further grace period
+    bool is_outdated; // the caller has changed something else that must survive a crash
 };
 
 struct flush_mark flush_mark(const struct register_entry *entry);

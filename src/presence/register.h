@@ -213,7 +213,10 @@ struct station_fields {
     bool was_heard;    // this process has received a report of the station
     bool has_new_tags; // the row lacks the station's latest tags, until station_rows.c changes it
     enum name_state retained; // the state in the station's retained message; unknown: superseded
-    int64_t replay_ns;        // until this time, a bridge may be repeating retained messages
+    // A will has shown that the forgotten name was still in use, so it gets its leave.
+    // station_rows.c clears the flag when the row is no longer forgotten.
+    bool is_relisted;
+    int64_t replay_ns; // until this time, a bridge may be repeating retained messages
 
     // station_outbox.c (rule R4)
     // When this agent published an event that the row had before its takeover, and so resumed the
@@ -233,6 +236,7 @@ struct station_fields {
     uint32_t birth;     // the sequence number in a Sparkplug node's last birth message; 0: unknown
     uint32_t old_birth; // the sequence number in the birth message before the last; 0: unknown
     uint64_t watches;   // a bit for each watch that has matched the name
+    bool is_will_unchecked; // the broker has yet to be asked what it retains after a live will
 };
 
 // One name in the register. The fields are grouped like those of struct member_fields.

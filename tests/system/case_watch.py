@@ -11,7 +11,7 @@ import manual
 from bridge import start_site
 from case_records import NO_RETAINED
 from cases import case
-from clock import check
+from clock import check, now, wait_until
 from ctl import ask, ctl
 from policy_relay import CLOSE, PASS, SUBSCRIBE, PolicyRelay
 from processes import ACTORD, free_port
@@ -129,12 +129,14 @@ def watch_knows_the_usual_words(world):
     agent, tap = start_recipe(world, "gateways", manual.block("devices-topic")), world.tap("none")
     lines = re.findall(r"^\| (online|asleep|offline) \|(.*)", PAGE.read_text(), re.MULTILINE)
     states = {word: state for state, line in lines for word in re.findall("`(.+?)`", line)}
-    retain(tap, {**{f"home/{word}/LWT": word.title() for word in states}, "home/odd/LWT": "\x1b[2Jgone"})
+    retain(tap, {f"home/{word}/LWT": word.title() for word in states} | {"home/odd/LWT": "Offline"})
+    retain(tap, {"home/odd/LWT": "\x1b[2Jgone"})
     await_states(world, agent.socket, {**states, "odd": "online"}, "gateways")
     world.wait("the warning", 10, lambda: agent.said(r"\\x1b\[2Jgone' on home/odd/LWT.*`offline`"))
     check(ask(agent, "stations", "--watches")["watches"][0]["unknown"] == 1, "a word of the manual is unknown")
     row, count = ctl(agent, *manual.block("devices-watches").split()[1:]).stdout.split("\t"), str(len(states) + 1)
-    check(row[:5] == ["home/+/LWT", "-", "yes", count, count] and row[6].startswith("home/odd/LWT: "), row)
+    check(row[:5] == ["home/+/LWT", "-", "yes", row[3], count] and row[6].startswith("home/odd/LWT: "), row)
+    check(int(row[3]) > int(count), row)  # the broker also answers the requests that follow the wills
     retain(tap, {"home/odd/LWT": "", "home/dead/LWT": ""})
     del states["dead"]
     await_states(world, agent.socket, states, "gateways")
@@ -313,3 +315,68 @@ def watch_outlasts_disconnections(world):
     retain(topic.tap, {"y/status": "offline"})
     topic.expect("leave", "y", 20)
     check(filters.count("x/status") == 1, f"the agent provokes the broker again: {filters}")
+
+
+def await_stored(world, name, text):
+    world.wait(f"{text} in the journal of {name}", 10,
+               lambda: any(text in file.read_bytes() for file in world.dir.glob(f"{name}/*.journal/*")))
+
+
+@case(seconds=25, timing=TOLERANT, long_lease=True)
+def watch_ignores_a_stale_online(world):
+    """Wills that are not retained stay valid after a crash, and for an agent that has not heard them."""
+    world.start_broker()
+    topic, watches = Subscriber(world, stations=True), ("--watch", "esphome", "--watch", '{"topic": "hub", "name": "y"}')
+    agent = start_watcher(world, *watches)
+    retain(topic.tap, {"x/status": "online", "hub": "online"})
+    topic.expect("join", "xy", 20)
+    for name, state_topic in ("x", "x/status"), ("y", "hub"):
+        topic.tap.publish(state_topic, b"offline")
+        topic.expect("leave", name, 20)
+        await_stored(world, "a", f'"topic":"{state_topic}","stale":true'.encode())
+    agent.kill()
+    agent.wait(10)
+    agent = start_watcher(world, *watches)
+    retain(topic.tap, {"p/status": "online"})
+    topic.expect("join", "p", 20)
+    other = stored_agent(world, "b", "--leave-after", "0", *watches)
+    await_states(world, other.socket, {"x": "offline", "y": "offline", "p": "online"})
+    stop(agent)
+    retain(topic.tap, {"q/status": "online"})
+    topic.expect("join", "q", 20)
+    retain(topic.tap, {"x/status": "online"})
+    topic.expect("join", "x", 20)
+
+
+@case(seconds=140, timing=DEFAULTS, slack=0.2)
+def watch_lists_a_cleared_device_at_its_death(world):
+    """A will lists a name again whose topic was cleared long before, also after a restart. An early will does not."""
+    world.start_broker()
+    topic, agent = Subscriber(world, stations=True), start_watcher(world, "--watch", "esphome")
+    for kind, payload in ("join", "online"), ("leave", ""):
+        retain(topic.tap, {"x/status": payload, "y/status": payload})
+        topic.expect(kind, "xy", 30)
+    retain(topic.tap, {"y/status": "offline"})
+    wait_until(now() + 121)
+    stop(agent)
+    agent = start_watcher(world, "--watch", "esphome")
+    retain(topic.tap, {"x/status": "offline"})
+    check(topic.expect("leave", "x", 30)[0]["reason"] == "lost", "the leave has another reason")
+    await_states(world, agent.socket, {"x": "offline"})
+
+
+@case(seconds=30, timing=TOLERANT, long_lease=True)
+def watch_with_a_longer_period_extends_the_timeout(world):
+    """A reload gives one device a longer `every`, and that device outlasts the other without a message."""
+    world.start_broker()
+    topic, section = Subscriber(world, stations=True), 'watch { topic = "s/+/#"  every = 3 }'
+    agent = start_recipe(world, "g", f"group g {{ {section} }}")
+    for name in "xy":
+        topic.tap.publish(f"s/{name}/t", b"5")
+    topic.expect("join", "xy", 20)
+    (world.dir / "actord.conf").write_text(f'group g {{ {section}  watch {{ topic = "s/+/t"  names = "x"  every = 9 }} }}')
+    check(ctl(agent, "reload").returncode == 0, "the reload has failed")
+    topic.expect("leave", "y", 30)
+    left = now()
+    topic.expect("leave", "x", 60)
+    check(now() - left > 9, "the device has left by the old period")

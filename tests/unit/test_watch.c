@@ -332,6 +332,7 @@ static void receive(const char *topic, const char *payload, bool is_retained)
                                     .len = strlen(payload),
                                     .word = watch_read_word(watch, payload, strlen(payload)),
                                     .is_retained = is_retained,
+                                    .now_ms = stations.now.ms,
                                     .entry = device()};
     watch_read(&watched, &reading);
     reading.message.source = (uint16_t)(watch - watches.all + 1);
@@ -343,6 +344,9 @@ static void receive(const char *topic, const char *payload, bool is_retained)
     if (device() != NULL) {
         watch_remember(&watched, &reading, device());
     }
+    if (reading.has_new_marks) {
+        entry = device();
+    }
     if (entry != NULL && reading.details[0] != '\0') {
         entry->details = memcpy(details.bytes, reading.details, sizeof details.bytes);
     }
@@ -352,12 +356,16 @@ static void receive(const char *topic, const char *payload, bool is_retained)
 static void pass(int seconds)
 {
     stations.names.heard_ns = stations.now.ns += seconds * NS_PER_S;
+    stations.now.ms += seconds * MS_PER_S;
     station_register_expire(&stations);
     struct register_entry *entry = device();
     if (entry != NULL && station_change_ns(&stations.names, entry) != REGISTER_NEVER) {
-        const struct register_row row = {.state = entry->observed.state,
+        const struct register_row row = {.since_ms = stations.now.ms,
+                                         .seen_ms = entry->observed.seen_ms,
+                                         .state = entry->observed.state,
                                          .reason = entry->observed.reason};
         register_set_row(&stations.names, entry, &row, stations.now);
+        entry->station.is_relisted = false;
     }
 }
 
@@ -402,6 +410,20 @@ static const struct {
     {{"+/#"}, "x/s=lost 2 ! x/s:hello 2", NAME_ONLINE},
     {{"+/s", TIMED}, "x/t=5 x/s=hello 1 30", NAME_OFFLINE},
     {{"+/s", TIMED}, "x/t=5 x/s=1 1 30 ! x/s:1 x/t:5 2", NAME_OFFLINE},
+    // On a topic for the connection, it lists no new name, unless a timeout would end that name.
+    {{"+/LWT"}, "x/LWT:stopped x/LWT=stopped 2", NAME_UNKNOWN},
+    {{"+/#"}, "x/online:stopped 2", NAME_UNKNOWN},
+    {{"+/LWT"}, "x/LWT=0 2 x/LWT=192.0.2.7 2", NAME_ONLINE},
+    {{"+/LWT"}, "x/LWT=0 2 x/LWT= 1 x/LWT=stopped 2", NAME_FORGOTTEN},
+    {{PERIODIC}, "x/online=12h00 2", NAME_ONLINE},
+    // A retained word that has outlasted a will is stale until the next live message.
+    {{"+/s"}, "x/s=1 1 x/s=0 x/s:1 2 ! x/s:1 60", NAME_OFFLINE},
+    {{"+/s"}, "x/s=1 1 x/s=0 x/s:1 ! x/s:1 6", NAME_OFFLINE},
+    {{"+/s"}, "x/s=hello 1 x/s=0 x/s:hello 2 ! x/s=0 ! x/s:hello 60", NAME_OFFLINE},
+    {{"+/s"}, "x/s=1 1 x/s=0 x/s:0 2 ! x/s:1 2", NAME_ONLINE},
+    {{"+/s"}, "x/s=1 1 x/s=0 x/s:1 2 ! x/s:0 ! x/s:1 2", NAME_ONLINE},
+    {{"+/s"}, "x/s=1 1 x/s=0 x/s:1 2 x/s=1 1 x/s=0 2 ! x/s:1 2", NAME_ONLINE},
+    {{"+/s"}, "x/s=1 1 x/s=0 x/s=1 x/s:1 2 ! x/s:1 60", NAME_ONLINE},
     // Retained messages list a device, and revive none.
     {{"+/#"}, "x/t:5 1", NAME_ONLINE},
     {{"+/#"}, "x/t:5 x/s:lost 1", NAME_OFFLINE},
@@ -419,6 +441,12 @@ static const struct {
     {{SLEEPER}, "x/t=5 20 x/s=offline 4", NAME_OFFLINE},
     {{SLEEPER}, "x/s:offline 20", NAME_UNKNOWN},
     {{SLEEPER}, "x/s:offline 60", NAME_OFFLINE},
+    // Its wills show that a sleeper lives, if it has never sent anything else.
+    {{SLEEPER}, "x/s=offline 20 x/s=offline 20", NAME_ONLINE},
+    {{SLEEPER}, "x/s=offline 20 4", NAME_OFFLINE},
+    {{SLEEPER}, "x/s:offline 60 x/s=offline 2", NAME_ONLINE},
+    {{SLEEPER}, "x/s=offline 1 x/t=5 20 x/s=offline 4", NAME_OFFLINE},
+    {{SLEEPER}, "x/s:offline x/t:5 60 x/s=offline 2", NAME_OFFLINE},
     // A battery device may miss one waking, and its will after an interruption does not count.
     {{"auto", BATTERY("shelly")}, "x/online=true x/online=false 22", NAME_ONLINE},
     {{"auto", BATTERY("shelly")}, "x/online=true 20 x/online=false 4", NAME_OFFLINE},
@@ -455,6 +483,14 @@ static const struct {
     {{"+/s"}, "x/s=1 1 x/s= 1", NAME_FORGOTTEN},
     {{"+/s", "+/t"}, "x/s=1 1 x/t= 1", NAME_ONLINE},
     {{"+/#"}, "x/s=online 1 x/s= 1", NAME_ONLINE},
+    // A name that was online then is listed again by a will that comes over two minutes later.
+    {{"+/s"}, "x/s=1 1 x/s= 1 121 x/s=0 2", NAME_OFFLINE},
+    {{"+/s"}, "x/s=1 1 x/s= 1 121 x/s= ! x/s:0 6", NAME_OFFLINE},
+    {{"+/s"}, "x/s=1 1 x/s= 1 121 x/s=0 ! x/s:1 60", NAME_ONLINE},
+    {{"+/s"}, "x/s=1 1 x/s= 1 121 x/s=0 x/s= 6 x/s=0 6", NAME_FORGOTTEN},
+    {{"+/s"}, "x/s=1 1 x/s= 1 60 x/s=0 200 ! x/s:0 x/s=0 60", NAME_FORGOTTEN},
+    {{"+/s"}, "x/s=0 2 x/s= 1 200 x/s=0 60", NAME_FORGOTTEN},
+    {{"+/s"}, "x/s=1 1 x/s=0 x/s= 1 200 x/s=0 60", NAME_FORGOTTEN},
     // Other programs and former firmware use the topics of `auto` too.
     {{"auto"}, "x/status=1 x/online=online 2", NAME_UNKNOWN},
     {{"auto"}, "x/online=false 2 x/status={} 2", NAME_OFFLINE},

@@ -11,6 +11,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { EMPTY_WARNING_S = 30, IDLE_WARNING_S = 300 };
 
@@ -20,7 +21,7 @@ struct watch_driver {
     bool was_overrun;  // words may have been dropped, and were not asked for yet
     bool has_recalled; // a retained word that its wildcard did not get
     struct log_failure families, depth, recall_refusal;
-    struct watch_recall recall;
+    struct watch_recall recall, will_check;
     struct watch_tally tallies[];
 };
 
@@ -113,6 +114,18 @@ static void note_recall(struct group_register *self, const char *topic)
     }
 }
 
+static void remember(struct group_register *self, const struct watched *watched,
+                     const struct watch_reading *reading, struct register_entry *entry)
+{
+    watch_remember(watched, reading, entry);
+    if (reading->has_new_marks) {
+        station_input_describe(self, entry, reading->details);
+    }
+    if (entry->station.is_will_unchecked) {
+        watch_recall_note_will(&self->watching->will_check, self->station_register.now.ns);
+    }
+}
+
 const char *watch_driver_message(struct group_register *self,
                                  const struct actor_client_event *event)
 {
@@ -138,6 +151,7 @@ const char *watch_driver_message(struct group_register *self,
                                     .len = event->len,
                                     .word = watch_read_word(watch, event->payload, event->len),
                                     .is_retained = event->is_retained,
+                                    .now_ms = self->station_register.now.ms,
                                     .entry = known};
     struct watch_reading reading;
     watch_read(&watched, &reading);
@@ -158,7 +172,7 @@ const char *watch_driver_message(struct group_register *self,
     const char *error = station_input_receive(self, name, &reading.message, reading.details);
     struct register_entry *entry = register_find(names, name);
     if (entry != NULL) {
-        watch_remember(&watched, &reading, entry);
+        remember(self, &watched, &reading, entry);
         tally->has_found_name = true;
     }
     return error;
@@ -181,6 +195,7 @@ static void on_down(struct group_register *self)
 {
     struct watch_driver *driver = self->watching;
     driver->granted = 0;
+    watch_recall_lose(&driver->will_check, self->station_register.now.ns);
     if (watch_recall_lose(&driver->recall, self->station_register.now.ns)) {
         log_failure_warn(
             &driver->recall_refusal,
@@ -231,7 +246,7 @@ static void recall_after_overrun(struct group_register *self)
 int64_t watch_driver_run(struct group_register *self)
 {
     struct watch_driver *driver = self->watching;
-    const struct station_register *stations = &self->station_register;
+    struct station_register *stations = &self->station_register;
     if (driver == NULL) {
         return REGISTER_NEVER;
     }
@@ -247,8 +262,12 @@ int64_t watch_driver_run(struct group_register *self)
     if (driver->was_overrun && !self->stations.has_missed) {
         recall_after_overrun(self);
     }
-    return watch_recall_run(&driver->recall, watches_of(self), driver->granted, &stations->names,
-                            self->client, stations->now.ns);
+    const int64_t recall_ns = watch_recall_run(&driver->recall, watches_of(self), driver->granted,
+                                               &stations->names, self->client, stations->now.ns);
+    const int64_t check_ns =
+        watch_recall_run(&driver->will_check, watches_of(self), driver->granted, &stations->names,
+                         self->client, stations->now.ns);
+    return MIN(recall_ns, check_ns);
 }
 
 bool watch_driver_lacks_words(const struct group_register *self)
@@ -276,6 +295,31 @@ uint32_t watch_driver_digest(const struct group_register *self)
     return (uint32_t)sum;
 }
 
+// Returns the `every` that the name's next message will probably have, or 0. The topic of the last
+// message is not stored, but only its filter.
+static uint32_t expected_every_s(const struct group_register *self,
+                                 const struct register_entry *entry)
+{
+    const struct watches *watches = watches_of(self);
+    const uint16_t source = entry->observed.source;
+    uint32_t longest_s = 0;
+    if (source == self->reports_source) {
+        return 0;
+    }
+    for (int i = 0; i < watches->count; i++) {
+        const struct watch *watch = &watches->all[i];
+        if (watch->every_s == 0 || !watch_has_name(watch, entry->name)) {
+            continue;
+        }
+        if (source == subscription_source(watch->topic) || watch_selects_name(watch, entry->name)) {
+            return watch->every_s;
+        }
+        longest_s = MAX(longest_s, watch->every_s);
+    }
+    // Any watch may have replaced the filter. A name without a source may be no device at all.
+    return source != 0 ? longest_s : 0;
+}
+
 bool watch_driver_open(struct group_register *self)
 {
     const struct watches *watches = watches_of(self);
@@ -288,7 +332,16 @@ bool watch_driver_open(struct group_register *self)
             return false;
         }
     }
+    // A reload that changes a watch opens the register again, like a start.
+    FOR_ENTRIES (entry, &self->station_register.names) {
+        station_register_extend(&self->station_register, entry, expected_every_s(self, entry));
+    }
+
     self->watching =
         calloc(1, sizeof *self->watching + (size_t)watches->count * sizeof(struct watch_tally));
-    return self->watching != NULL;
+    if (self->watching == NULL) {
+        return false;
+    }
+    self->watching->will_check.is_for_wills = true;
+    return true;
 }

@@ -24,6 +24,16 @@ void watch_recall_start(struct watch_recall *recall, int64_t now_ns)
     recall->is_refused = false;
 }
 
+void watch_recall_note_will(struct watch_recall *recall, int64_t now_ns)
+{
+    // The present pass goes on, so that a stream of wills cannot keep it from the last entries.
+    recall->is_repeated = recall->due_ns != 0;
+    if (!recall->is_repeated) {
+        recall->due_ns = MAX(now_ns + BATCH_MS * NS_PER_MS, recall->paused_ns);
+        recall->next = 0;
+    }
+}
+
 bool watch_recall_lose(struct watch_recall *recall, int64_t now_ns)
 {
     const bool is_suspect = recall->count > 0;
@@ -55,6 +65,14 @@ static bool lacks_word(const struct register_entry *entry)
     return !entry->observed.is_present && entry->station.retained == NAME_UNKNOWN;
 }
 
+// Returns whether the entry's will is to be checked, which happens once.
+static bool take_will(struct register_entry *entry)
+{
+    const bool is_unchecked = entry->station.is_will_unchecked;
+    entry->station.is_will_unchecked = false;
+    return is_unchecked && entry->key != 0 && entry->observed.is_present;
+}
+
 // Unsubscribing from it would end that watch.
 static bool is_filter(const struct watches *watches, const char *topic)
 {
@@ -77,7 +95,9 @@ static void add_topics(struct watch_recall *recall, const struct watches *watche
             !watch_word_topic(&watches->all[i], entry->name, details, topic)) {
             continue;
         }
-        if (!is_filter(watches, topic) && !watch_recall_has(recall, topic)) {
+        // A new connection has just asked for a topic that is a filter.
+        const bool is_needed = recall->is_for_wills || !is_filter(watches, topic);
+        if (is_needed && !watch_recall_has(recall, topic)) {
             memcpy(recall->topics[recall->count++], topic, strlen(topic) + 1);
         }
     }
@@ -85,8 +105,8 @@ static void add_topics(struct watch_recall *recall, const struct watches *watche
 }
 
 int64_t watch_recall_run(struct watch_recall *recall, const struct watches *watches,
-                         uint64_t granted, const struct name_register *names,
-                         struct actor_client *client, int64_t now_ns)
+                         uint64_t granted, struct name_register *names, struct actor_client *client,
+                         int64_t now_ns)
 {
     if (recall->due_ns == 0) {
         return REGISTER_NEVER;
@@ -95,7 +115,14 @@ int64_t watch_recall_run(struct watch_recall *recall, const struct watches *watc
         return recall->due_ns;
     }
     while (recall->count > 0) {
-        actor_client_unsubscribe(client, recall->topics[--recall->count]);
+        const char *topic = recall->topics[--recall->count];
+        if (!is_filter(watches, topic)) {
+            actor_client_unsubscribe(client, topic);
+        }
+    }
+    if (recall->next >= names->used && recall->is_repeated) {
+        recall->is_repeated = false;
+        recall->next = 0;
     }
     if (recall->next >= names->used && recall->is_refused) {
         watch_recall_start(recall, now_ns + REFUSED_PAUSE_S * NS_PER_S);
@@ -109,8 +136,8 @@ int64_t watch_recall_run(struct watch_recall *recall, const struct watches *watc
     }
     const uint32_t end = recall->next + ENTRIES_PER_BATCH;
     while (recall->next < names->used && recall->next < end && recall->count < RECALL_BATCH) {
-        const struct register_entry *entry = &names->entries[recall->next++];
-        if (lacks_word(entry)) {
+        struct register_entry *entry = &names->entries[recall->next++];
+        if (recall->is_for_wills ? take_will(entry) : lacks_word(entry)) {
             add_topics(recall, watches, granted, entry);
         }
     }

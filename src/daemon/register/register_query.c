@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "register_query.h"
 
+#include "daemon/register/store/report_text.h"
 #include "group_register.h"
 #include "mute_commands.h"
 
@@ -67,6 +68,9 @@ json_t *register_name_json(const struct name_view *view)
     }
     if (view->details != NULL) {
         json_object_update_new(object, json_loads(view->details, 0, NULL));
+        json_object_del(object, MARK_STALE);
+        json_object_del(object, MARK_CLEARED);
+        json_object_del(object, MARK_WILLS_ONLY);
     }
     if (entry != NULL && view->is_station && station_is_duplicate(entry, clock_boottime_ns())) {
         json_object_set_new(object, "duplicate", json_true());

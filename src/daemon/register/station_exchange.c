@@ -12,9 +12,13 @@ static uint32_t leave_after_digest(const struct group_register *self)
     return (uint32_t)splitmix_mix((uint64_t)self->station_register.leave_after_ns) | 1;
 }
 
-// The mark of a forgotten name stays for long, and needs no tags.
+// The row of a forgotten name stays for long, and needs no tags. A mark says what a will means.
 static void strip_forgotten(struct group_register *self, struct register_entry *entry)
 {
+    if (details_have_mark(entry->details, MARK_CLEARED) ||
+        details_have_mark(entry->details, MARK_WILLS_ONLY)) {
+        return;
+    }
     if (entry->row.state == NAME_FORGOTTEN && !name_is_joined(entry->observed.state)) {
         register_store_set_details(&self->station_store, entry, "");
     }
@@ -92,6 +96,49 @@ static void compare_settings(struct group_register *self, const struct station_h
     snprintf(self->difference.node, sizeof self->difference.node, "%s", header->node);
 }
 
+static bool takes_details(const struct register_entry *entry, const struct parsed_row *parsed)
+{
+    const bool is_later = parsed->row.serial > entry->row.serial;
+    if (parsed->row.serial < entry->row.serial) {
+        return false;
+    }
+    // Rule R5: one agent that has heard an early will is enough to end the mark of a removal.
+    if (parsed->row.state == NAME_FORGOTTEN && !is_later) {
+        return !details_have_mark(parsed->details, MARK_CLEARED);
+    }
+    if (entry->details == NULL) {
+        return true;
+    }
+    if (entry->observed.is_present) {
+        return false;
+    }
+    // A watch's tags come from this agent's settings, but its marks from what an agent has heard.
+    const bool has_other_marks = details_marks(entry->details) != details_marks(parsed->details);
+    return entry->station.watches == 0 || (is_later && has_other_marks);
+}
+
+// Rule R5: retained messages arrive before the rows whose marks say what they mean.
+static void apply_marks(struct group_register *self, struct register_entry *entry,
+                        const struct parsed_row *parsed)
+{
+    const bool is_stale =
+        parsed->row.state == NAME_OFFLINE && details_have_mark(parsed->details, MARK_STALE);
+    if (is_stale && name_is_joined(entry->station.retained)) {
+        entry->station.retained = NAME_OFFLINE;
+    }
+    if (parsed->row.state != NAME_FORGOTTEN || details_have_mark(parsed->details, MARK_CLEARED)) {
+        return;
+    }
+    // Empty details have replaced nothing.
+    if (details_have_mark(entry->details, MARK_CLEARED)) {
+        register_store_set_details(&self->station_store, entry, "");
+    }
+    if (entry->station.is_relisted && !station_is_reporting(entry)) {
+        const struct station_message removal = {.state = NAME_FORGOTTEN};
+        station_register_receive(&self->station_register, entry->name, &removal);
+    }
+}
+
 static void on_row(struct group_register *self, const struct station_header *header,
                    const struct parsed_row *parsed)
 {
@@ -101,12 +148,9 @@ static void on_row(struct group_register *self, const struct station_header *hea
         return;
     }
     // The tags come first, because the row's event has them.
-    bool has_fresh_details = entry->details != NULL && entry->observed.is_present;
-    if (entry->station.watches != 0 && entry->details != NULL) {
-        has_fresh_details = true; // from this agent's settings
-    }
-    if (parsed->row.serial >= entry->row.serial && !has_fresh_details) {
+    if (takes_details(entry, parsed)) {
         station_input_describe(self, entry, parsed->details);
+        apply_marks(self, entry, parsed);
     }
     station_publisher_merge(&self->stations, entry, header, &parsed->row, &parsed->timeout);
     strip_forgotten(self, entry);

@@ -119,6 +119,23 @@ static void grant_grace(struct station_register *s, struct register_entry *entry
     register_touch(&s->names, entry);
 }
 
+void station_register_extend(struct station_register *s, struct register_entry *entry,
+                             uint32_t for_s)
+{
+    struct observation *observed = &entry->observed;
+    if (!name_is_joined(observed->state) || has_will(observed)) {
+        return;
+    }
+    if (observed->for_s == 0 || for_s <= observed->for_s) {
+        return;
+    }
+    if (observed->deadline_ns != REGISTER_NEVER) {
+        observed->deadline_ns += silence_ns(for_s) - silence_ns(observed->for_s);
+    }
+    observed->for_s = for_s;
+    register_touch(&s->names, entry);
+}
+
 static void end_observation(struct observation *observed)
 {
     observed->state = NAME_OFFLINE;
@@ -139,6 +156,9 @@ static bool needs_event(const struct register_entry *entry)
 {
     const struct observation *observed = &entry->observed;
     const struct register_row *row = &entry->row;
+    if (entry->station.is_relisted && observed->state == NAME_OFFLINE) {
+        return true;
+    }
     if (!name_is_joined(observed->state)) {
         return row->is_doubted || (row->state != NAME_OFFLINE && row->state != NAME_FORGOTTEN);
     }
@@ -397,6 +417,7 @@ static bool take_fresh(struct station_register *s, struct register_entry *entry,
     struct observation *observed = &entry->observed;
     entry->station.retained = NAME_UNKNOWN;
     if (message->state == NAME_FORGOTTEN) {
+        entry->station.is_relisted = false;
         *observed = (struct observation){
             .deadline_ns = REGISTER_NEVER,
             .seen_ms = observed->seen_ms,
@@ -450,7 +471,8 @@ static bool is_new_reported_state(const struct register_entry *entry,
     if (reported_state == NAME_UNKNOWN || observed->for_s != 0) {
         return false;
     }
-    if (entry->row.state == NAME_FORGOTTEN || observed->state == NAME_FORGOTTEN) {
+    const bool is_removed = entry->row.state == NAME_FORGOTTEN && !entry->station.is_relisted;
+    if (is_removed || observed->state == NAME_FORGOTTEN) {
         return false;
     }
     if (observed->state == NAME_OFFLINE) {
@@ -541,6 +563,18 @@ static bool may_introduce(const struct station_message *message)
     return message->state != NAME_FORGOTTEN;
 }
 
+// Gives a forgotten name a pending will, which a return can cancel like any other.
+static void relist(const struct station_register *s, struct register_entry *entry,
+                   const struct station_message *will)
+{
+    entry->station.is_relisted = true;
+    entry->observed = (struct observation){.deadline_ns = old_will_ns(s),
+                                           .state = NAME_ONLINE,
+                                           .reason = NAME_LOST,
+                                           .reported_state = NAME_OFFLINE,
+                                           .source = will->source};
+}
+
 struct register_entry *station_register_receive(struct station_register *s, const char *name,
                                                 const struct station_message *message)
 {
@@ -552,6 +586,9 @@ struct register_entry *station_register_receive(struct station_register *s, cons
             s->full_ns = s->now.ns + silence_ns(MIN(message->for_s, STATION_FOR_DEFAULT_S));
         }
         return NULL;
+    }
+    if (message->relists && !entry->station.is_relisted) {
+        relist(s, entry, message);
     }
     bool is_taken = message->is_old ? take_old(s, entry, message) : take_fresh(s, entry, message);
     station_register_note(s, entry);

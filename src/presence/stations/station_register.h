@@ -19,6 +19,7 @@ struct station_message {
     uint16_t source;     // identifies the subscription; 0: unknown
     bool is_old;         // the message was retained, and so may be of any age
     bool is_device_will; // a watched device's will, which also counts for an unknown name
+    bool relists;        // that will counts even for a forgotten name
     bool is_telemetry;   // the message shows that the device is alive, but names no state
     bool is_later;       // the report may not be its connection's first (rule R18)
     bool keeps_timeout;  // without `for_s`, the name keeps the timeout that it has
@@ -66,6 +67,11 @@ void station_register_grant_grace(struct station_register *stations, int64_t out
 // Rule R15: gives the names of one source a grace period, after its subscription was missing for
 // `outage_ns`.
 void station_register_resume(struct station_register *stations, uint16_t source, int64_t outage_ns);
+
+// Lengthens the running timeout of a station to that of a longer report interval. A shorter one
+// changes nothing, because the station may learn of it only when it next wakes.
+void station_register_extend(struct station_register *stations, struct register_entry *entry,
+                             uint32_t for_s);
 
 // Notes a change of the entry's observation or row.
 void station_register_note(struct station_register *stations, struct register_entry *entry);

@@ -44,6 +44,12 @@ static bool is_event(enum name_state old, enum name_state state)
     return name_is_joined(old) != name_is_joined(state);
 }
 
+// Rule R5: whether the row lists a forgotten name again as offline, which is a leave.
+static bool is_relisting(const struct register_row *old, const struct register_row *row)
+{
+    return old->state == NAME_FORGOTTEN && row->state == NAME_OFFLINE && row->is_event_pending;
+}
+
 // Rule R4: the first row of a name may have a leave that a fresh report has already ended.
 static bool is_outdated_leave(const struct register_entry *entry, const struct register_row *row)
 {
@@ -68,7 +74,11 @@ static void set_row(struct station_publisher *p, struct register_entry *entry,
                     const struct register_row *row)
 {
     struct name_register *names = &p->stations->names;
-    if (is_event(entry->row.state, row->state) && !is_outdated_leave(entry, row)) {
+    const bool has_event = is_event(entry->row.state, row->state) || is_relisting(&entry->row, row);
+    if (row->state != NAME_FORGOTTEN) {
+        entry->station.is_relisted = false;
+    }
+    if (has_event && !is_outdated_leave(entry, row)) {
         bool is_news = row->is_event_pending && row->seen_ms != 0;
         bool is_initial = p->is_new && entry->row.state == NAME_UNKNOWN && !is_news;
         // A name that is removed leaves first.
@@ -117,7 +127,11 @@ static bool update_absence(const struct station_publisher *p, struct register_en
         entry->observed.returned_ns = 0;
         return was_open;
     }
-    if (entry->row.state != NAME_FORGOTTEN && is_event(entry->row.state, entry->observed.state)) {
+    if (entry->station.is_relisted) {
+        entry->row.absences[0].is_open = false; // the device has outlived its removal
+        station_absence_begin(entry, p->stations->now);
+    } else if (entry->row.state != NAME_FORGOTTEN &&
+               is_event(entry->row.state, entry->observed.state)) {
         station_absence_begin(entry, p->stations->now);
     }
     return false;
@@ -142,13 +156,14 @@ static void adopt_observation(struct station_publisher *p, struct register_entry
     }
     row.seen_ms = observed->seen_ms;
     row.for_s = observed->for_s;
-    if (old.state != NAME_FORGOTTEN || name_is_joined(observed->state)) {
+    const bool is_relisted = entry->station.is_relisted;
+    if (old.state != NAME_FORGOTTEN || name_is_joined(observed->state) || is_relisted) {
         row.state = observed->state;
     }
     if (row.state != old.state) {
         row.since_ms = p->stations->now.ms;
     }
-    if (old.is_doubted || is_event(old.state, row.state)) {
+    if (old.is_doubted || is_event(old.state, row.state) || is_relisted) {
         begin_event(p, &row);
         row.reason = observed->reason;
         row.absent_s = is_return ? row.absences[0].absent_s : 0;

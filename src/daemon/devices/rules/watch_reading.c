@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "watch_reading.h"
 
+#include "base/util/time_units.h"
 #include "sparkplug.h"
 #include "watch_families.h"
 
@@ -8,6 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+
+// A device that was unplugged before its topic was cleared has had its will within this time.
+enum { UNPLUGGED_S = 120 };
 
 // What the register has stored of the name, as far as the present watches can have caused it.
 struct origin {
@@ -25,12 +29,24 @@ static const char *text_at(const json_t *object, const char *key)
     return json_string_value(json_object_get(object, key));
 }
 
-static struct origin find_origin(const struct watches *watches, const json_t *details)
+// A change of the settings may have given the topic to another name.
+static bool is_topic_of_name(const struct watched *w, const char *topic)
 {
+    const struct watch *watch = watches_find(w->watches, topic);
+    char name[WATCH_TEXT_BYTES], own_name[WATCH_TEXT_BYTES];
+    if (watch == NULL || !watch_name(watch, topic, name)) {
+        return false;
+    }
+    return watch_name(w->watch, w->topic, own_name) && is_same(name, own_name);
+}
+
+static struct origin find_origin(const struct watched *w, const json_t *details)
+{
+    const struct watches *watches = w->watches;
     const char *topic = text_at(details, "topic");
     const char *family = text_at(json_object_get(details, "tags"), "family");
     struct origin origin = {0};
-    if (topic != NULL && watches_find(watches, topic) != NULL) {
+    if (topic != NULL && is_topic_of_name(w, topic)) {
         origin.topic = topic;
     }
     for (int i = 0; i < watches->count && origin.family == NULL; i++) {
@@ -39,6 +55,106 @@ static struct origin find_origin(const struct watches *watches, const json_t *de
         }
     }
     return origin;
+}
+
+// --- Marks (rule R5) -----------------------------------------------------------------------------
+
+static bool has_mark(const struct watched *w, const char *mark)
+{
+    return w->entry != NULL && details_have_mark(w->entry->details, mark);
+}
+
+static bool is_forgotten(const struct watched *w)
+{
+    return w->entry != NULL && w->entry->row.state == NAME_FORGOTTEN;
+}
+
+// Whether the last that is known of the device is its will.
+static bool follows_will(const struct watched *w)
+{
+    return w->entry != NULL && w->entry->observed.reason == NAME_LOST;
+}
+
+// Whether the broker retains a sign of life on the topic of the device's will, from before it.
+static bool is_stale(const struct watched *w, struct origin origin)
+{
+    if (!w->is_retained || w->word == NAME_OFFLINE || w->word == NAME_FORGOTTEN) {
+        return false;
+    }
+    if (!follows_will(w) || !is_same(origin.topic, w->topic)) {
+        return false;
+    }
+    // A return after a live will would have been heard.
+    return w->entry->observed.is_present || has_mark(w, MARK_STALE);
+}
+
+static bool stays_stale(const struct watched *w, struct origin origin)
+{
+    if (!has_mark(w, MARK_STALE)) {
+        return false;
+    }
+    if (w->is_retained) {
+        return !is_same(origin.topic, w->topic);
+    }
+    return w->word == NAME_OFFLINE; // a bridge may repeat the will
+}
+
+// Whether the will shows that an empty payload has removed a device that was still in use. A name
+// that was offline at its removal has another reason.
+static bool relists(const struct watched *w)
+{
+    if (w->word != NAME_OFFLINE || !is_forgotten(w) || !has_mark(w, MARK_CLEARED)) {
+        return false;
+    }
+    const struct register_row *row = &w->entry->row;
+    return row->reason == NAME_LEFT && w->now_ms - row->since_ms > UNPLUGGED_S * MS_PER_S;
+}
+
+static bool is_cleared(const struct watched *w)
+{
+    if (w->entry == NULL) {
+        return false;
+    }
+    const bool is_joined = name_is_joined(w->entry->observed.state);
+    if (w->word == NAME_FORGOTTEN && is_joined) {
+        return !follows_will(w);
+    }
+    if (w->word == NAME_OFFLINE) {
+        return relists(w);
+    }
+    // Only a join ends the mark, and a retained word revives no name that is just forgotten.
+    const bool may_join = w->word != NAME_FORGOTTEN && (is_joined || !w->is_retained);
+    return has_mark(w, MARK_CLEARED) && !may_join;
+}
+
+// Whether the message is the will of a sleeper that has never sent anything else.
+static bool has_only_wills(const struct watched *w)
+{
+    if (!w->watch->ignores_wills || w->word != NAME_OFFLINE) {
+        return false;
+    }
+    if (w->entry == NULL || (is_forgotten(w) && w->entry->row.seen_ms == 0)) {
+        return true;
+    }
+    return has_mark(w, MARK_WILLS_ONLY);
+}
+
+static bool set_mark(json_t *details, const char *mark, bool is_set)
+{
+    if (!is_set) {
+        return json_object_del(details, mark) == 0;
+    }
+    return json_object_get(details, mark) == NULL &&
+           json_object_set_new(details, mark, json_true()) == 0;
+}
+
+// Returns whether it has changed the object.
+static bool set_marks(const struct watched *w, struct origin origin, json_t *details)
+{
+    const bool stale = set_mark(details, MARK_STALE, is_stale(w, origin) || stays_stale(w, origin));
+    const bool cleared = set_mark(details, MARK_CLEARED, is_cleared(w));
+    const bool wills_only = set_mark(details, MARK_WILLS_ONLY, has_only_wills(w));
+    return stale || cleared || wills_only;
 }
 
 // --- Evidence ------------------------------------------------------------------------------------
@@ -75,7 +191,7 @@ static bool ignores_will(const struct watched *w, struct origin origin)
 {
     // A retained one still shows that the device exists, and so starts its timeout.
     if (w->watch->ignores_wills) {
-        return !w->is_retained;
+        return !w->is_retained && !has_only_wills(w);
     }
     if (!w->is_retained || w->entry == NULL || !name_is_joined(w->entry->observed.state)) {
         return false;
@@ -95,6 +211,16 @@ static bool is_ignored(const struct watched *w, struct origin origin)
         return !watch_has_state_topic(w->watch) || is_on_other_topic(w, origin);
     }
     return w->word == NAME_OFFLINE && ignores_will(w, origin);
+}
+
+// Whether the payload would list a new name as online for good, although it may be a will.
+static bool is_doubtful_birth(const struct watched *w)
+{
+    if (w->word != NAME_UNKNOWN || w->watch->every_s != 0 || w->watch->is_auto) {
+        return false;
+    }
+    const bool is_new = w->entry == NULL || (is_forgotten(w) && !has_mark(w, MARK_CLEARED));
+    return is_new && watch_is_connection_topic(w->topic);
 }
 
 // Whether telemetry leaves the device's reported state as it is.
@@ -137,9 +263,12 @@ static struct station_message message_of(const struct watched *w, struct origin 
 {
     struct station_message message = {
         .state = w->word, .for_s = w->watch->every_s, .is_old = w->is_retained};
-    if (w->word == NAME_OFFLINE && !w->watch->ignores_wills) {
+    // A stale word stands for the will that has failed to replace it.
+    if ((w->word == NAME_OFFLINE && !w->watch->ignores_wills) || is_stale(w, origin)) {
+        message.state = NAME_OFFLINE;
         message.reason = NAME_LOST;
         message.is_device_will = true;
+        message.relists = relists(w);
     } else if (w->word != NAME_FORGOTTEN) {
         // The register would take `every` for a time of return, and tolerate no lost message.
         const bool is_asleep = w->word == NAME_ASLEEP && w->watch->every_s == 0;
@@ -330,10 +459,10 @@ static bool has_last_word(const struct watched *w, const struct station_message 
 
 static void describe(const struct watched *w, json_t *details, struct watch_reading *reading)
 {
-    bool has_changed = false;
+    bool has_changed = reading->has_new_marks;
     // Tags that have come with a report are the station's own.
     if (json_is_true(json_object_get(details, "watch_tags"))) {
-        has_changed = drop_former_tags(w->watches, json_object_get(details, "tags"));
+        has_changed |= drop_former_tags(w->watches, json_object_get(details, "tags"));
     }
     if (w->watch->family != NULL) {
         has_changed |= set_tag(details, "family", w->watch->family);
@@ -368,6 +497,9 @@ static bool is_routine(const struct watched *w)
     if (w->watch->every_s == 0 || w->watch->tags.items[0] != NULL) {
         return false;
     }
+    if (has_mark(w, MARK_WILLS_ONLY)) {
+        return false;
+    }
     return w->entry->station.watches == UINT64_C(1) << (w->watch - w->watches->all);
 }
 
@@ -377,7 +509,7 @@ static void read_message(const struct watched *w, struct watch_reading *reading)
         w->word == NAME_UNKNOWN && watch_may_be_will(w->watch, w->topic, w->payload, w->len);
     // Like any retained message, it may still start the timeout that finds a dead device.
     const bool starts_timeout = w->is_retained && w->watch->every_s != 0;
-    if (may_be_will && !starts_timeout) {
+    if ((may_be_will && !starts_timeout) || is_doubtful_birth(w)) {
         *reading = (struct watch_reading){
             .is_ignored = true, .is_misunderstood = true, .may_be_will = true};
         return;
@@ -390,7 +522,7 @@ static void read_message(const struct watched *w, struct watch_reading *reading)
     json_t *details = has_details ? json_loads(w->entry->details, 0, NULL) : json_object();
     struct origin origin = {0};
     if (has_details && w->entry->row.state != NAME_FORGOTTEN) {
-        origin = find_origin(w->watches, details);
+        origin = find_origin(w, details);
     }
     *reading =
         (struct watch_reading){.is_ignored = is_ignored(w, origin), .may_be_will = may_be_will};
@@ -401,6 +533,7 @@ static void read_message(const struct watched *w, struct watch_reading *reading)
     if (!reading->is_ignored) {
         reading->message = message_of(w, origin);
         reading->is_misunderstood = may_be_will || (w->word == NAME_UNKNOWN && expects_word(w));
+        reading->has_new_marks = set_marks(w, origin, details);
         describe(w, details, reading);
     }
     json_decref(details);
@@ -419,6 +552,10 @@ void watch_remember(const struct watched *w, const struct watch_reading *reading
     entry->station.birth = reading->birth;
     entry->station.old_birth = reading->old_birth;
     entry->station.watches |= UINT64_C(1) << (w->watch - w->watches->all);
+    // A retained word cannot revive a name that has a timeout.
+    if (!w->is_retained) {
+        entry->station.is_will_unchecked = w->word == NAME_OFFLINE && entry->observed.for_s == 0;
+    }
 }
 
 bool watch_word_topic(const struct watch *watch, const char *name, const json_t *details,

@@ -14,6 +14,7 @@ struct watched {
     size_t len;
     enum name_state word; // from watch_read_word()
     bool is_retained;
+    int64_t now_ms;
     const struct register_entry *entry; // of the name; NULL: it is unknown
 };
 
@@ -21,13 +22,14 @@ struct watch_reading {
     struct station_message message; // without `source` and `keeps_timeout`
     bool is_ignored;
     bool is_misunderstood;    // the payload should have been a word
-    bool may_be_will;         // such a payload is no telemetry either
+    bool may_be_will;         // such a payload is no sign of life either
     const char *other_family; // that has the name too, or NULL
     bool has_other_prefix;    // a watch of the same family has given the name too
     bool is_too_deep;         // the device's name is in a later level than the family expects
     // The name's details, with the watch's tags and the `topic` of its reported state. "": no
     // change.
     char details[REPORT_MAX_BYTES + 1];
+    bool has_new_marks;        // those count even if the register ignores the message
     bool lacks_room;           // for those
     uint32_t birth, old_birth; // for the entry
 };

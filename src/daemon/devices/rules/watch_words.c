@@ -249,7 +249,7 @@ static bool may_mention_connection(const char *text)
     return false;
 }
 
-static bool is_connection_topic(const char *topic)
+bool watch_is_connection_topic(const char *topic)
 {
     const char *slash = strrchr(topic, '/');
     const char *level = slash != NULL ? slash + 1 : topic;
@@ -263,7 +263,7 @@ bool watch_may_be_will(const struct watch *watch, const char *topic, const char 
     if (watch_has_state_topic(watch) || !copy_text(payload, len, text)) {
         return false;
     }
-    const bool is_about_connection = is_connection_topic(topic);
+    const bool is_about_connection = watch_is_connection_topic(topic);
     if (!is_about_connection && !may_mention_connection(text)) {
         return false;
     }

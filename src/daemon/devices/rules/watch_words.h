@@ -16,6 +16,9 @@ enum name_state watch_read_word(const struct watch *watch, const char *payload, 
 bool watch_may_be_will(const struct watch *watch, const char *topic, const char *payload,
                        size_t len);
 
+// Whether the topic's last level can only mean the device's connection, as `LWT` does.
+bool watch_is_connection_topic(const char *topic);
+
 // Returns the state that every payload means, as on a topic for deaths, or else unknown.
 enum name_state watch_fixed_word(const struct watch *watch);
 

@@ -65,6 +65,10 @@ bool register_store_set_details(struct register_store *store, struct register_en
     if (strcmp(old, details) == 0) {
         return true;
     }
+    // Unlike a tag, a mark does not come back with the device's next message.
+    if (details_marks(old) != details_marks(details)) {
+        slot_of(store, entry)->mark.is_outdated = true;
+    }
     store->details_bytes -= strlen(old);
     free(entry->details);
     bool has_room = store->details_bytes + strlen(details) <= limit;

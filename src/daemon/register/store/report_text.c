@@ -355,8 +355,11 @@ const char *register_parse_details(json_t *object, char details[REPORT_MAX_BYTES
     }
     json_t *kept = json_pack("{s:s*, s:s*, s:O*}", "ip", ip, "version", version, "tags", tags);
     json_object_set_new(kept, "topic", json_string(text_of(json_object_get(object, "topic"))));
-    if (json_is_true(json_object_get(object, "watch_tags"))) {
-        json_object_set_new(kept, "watch_tags", json_true());
+    static const char *const flags[] = {"watch_tags", MARK_STALE, MARK_CLEARED, MARK_WILLS_ONLY};
+    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
+        if (json_is_true(json_object_get(object, flags[i]))) {
+            json_object_set_new(kept, flags[i], json_true());
+        }
     }
     copy_skipped(kept, object, false);
     write_details(kept, details);

@@ -5,7 +5,31 @@
 
 #include "presence/stations/station_register.h"
 
+#include <stdio.h>
+#include <string.h>
+
 enum { REPORT_MAX_BYTES = 1024 };
+
+// The marks of a watched device (rule R5) are keys of its details, with the value true.
+#define MARK_STALE "stale"     // the broker retains a sign of life that is older than the will
+#define MARK_CLEARED "cleared" // an empty payload has removed the name while it was online
+#define MARK_WILLS_ONLY "wills_only" // the device has sent nothing but wills
+
+// `details` may be NULL. No tag can match, because tags are strings.
+static inline bool details_have_mark(const char *details, const char *mark)
+{
+    char text[32];
+    snprintf(text, sizeof text, "\"%s\":true", mark);
+    return details != NULL && strstr(details, text) != NULL;
+}
+
+// Returns a bit for each mark, for comparisons.
+static inline unsigned details_marks(const char *details)
+{
+    return (unsigned)details_have_mark(details, MARK_STALE) |
+           (unsigned)details_have_mark(details, MARK_CLEARED) << 1 |
+           (unsigned)details_have_mark(details, MARK_WILLS_ONLY) << 2;
+}
 
 struct json_t;
 
