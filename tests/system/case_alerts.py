@@ -92,8 +92,8 @@ def agent_that_is_cut_off_repeats_no_alert(world: World) -> None:
 
 def slow_disk(world, switch):
     """Returns the variables of an agent whose flushes take a millisecond for each byte in the file `switch`."""
-    shim = world.dir / "slow_flush.so"
-    subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", shim, manual.ROOT / "tests/system/slow_flush.c"], check=True)
+    shim, source = world.dir / "slow_flush.so", manual.ROOT / "tests/system/slow_flush.c"
+    subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", shim, source], check=True)
     sanitizer = f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"
     return preloading(shim), f"SLOW_FLUSH={switch}", sanitizer
 
@@ -133,7 +133,8 @@ def agent_with_only_alerts_records_no_lost_redundancy(world: World) -> None:
     """Without a leader, only the agent that has a hook for incidents records that a member has failed."""
     world.start_broker()
     chat = Webhook(world)
-    hooks = {"a": ("--on=alert=true", "--on=join=true", "--on=leave=true"), "b": (f"--on=incident={chat.url}",), "c": ()}
+    presence = "--on=alert=true", "--on=join=true", "--on=leave=true"
+    hooks = {"a": presence, "b": (f"--on=incident={chat.url}",), "c": ()}
     agents = {name: stored_agent(world, name, "--never", *hooks[name]) for name in hooks}
     world.wait("all members", 20, lambda: len(api.ask(agents["a"].socket, "/v1/groups/g/names")[1]["names"]) == 3)
     agents["c"].kill()

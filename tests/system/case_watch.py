@@ -326,8 +326,8 @@ def await_stored(world, name, text):
 def watch_ignores_a_stale_online(world):
     """Wills that are not retained stay valid after a crash, and for an agent that has not heard them."""
     world.start_broker()
-    topic, watches = Subscriber(world, stations=True), ("--watch", "esphome", "--watch", '{"topic": "hub", "name": "y"}')
-    agent = start_watcher(world, *watches)
+    watches = "--watch", "esphome", "--watch", '{"topic": "hub", "name": "y"}'
+    topic, agent = Subscriber(world, stations=True), start_watcher(world, *watches)
     retain(topic.tap, {"x/status": "online", "hub": "online"})
     topic.expect("join", "xy", 20)
     for name, state_topic in ("x", "x/status"), ("y", "hub"):
@@ -374,7 +374,8 @@ def watch_with_a_longer_period_extends_the_timeout(world):
     for name in "xy":
         topic.tap.publish(f"s/{name}/t", b"5")
     topic.expect("join", "xy", 20)
-    (world.dir / "actord.conf").write_text(f'group g {{ {section}  watch {{ topic = "s/+/t"  names = "x"  every = 9 }} }}')
+    longer = 'watch { topic = "s/+/t"  names = "x"  every = 9 }'
+    (world.dir / "actord.conf").write_text(f"group g {{ {section}  {longer} }}")
     check(ctl(agent, "reload").returncode == 0, "the reload has failed")
     topic.expect("leave", "y", 30)
     left = now()
