@@ -170,6 +170,7 @@ static void shorten(char name[WATCH_TEXT_BYTES])
         return;
     }
     size_t kept = NAME_MAX_BYTES - strlen("-01234567");
+    // NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): strlen() has read the byte
     while (kept > 0 && ((uint8_t)name[kept] & 0xc0) == 0x80) { // inside a character of UTF-8
         kept--;
     }
