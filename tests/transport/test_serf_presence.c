@@ -96,6 +96,19 @@ TEST(close_removes_the_tag_and_leaves_a_farewell_only_if_orderly, .loops = 2)
     stop_fake(&a);
 }
 
+TEST(failed_program_leaves_no_farewell)
+{
+    struct host a;
+    start_fake(&a);
+    announce(&a, ABOUT);
+    RUN_UNTIL(contains(fake.tag_changes, "actor/@/a " TAG "\n"), SOON_MS);
+    transport_serf_prepare_leave(a.transport, "g", true);
+    host_close(&a, true);
+    RUN_UNTIL(contains(fake.tag_changes, "-actor/@/a\n"), SOON_MS);
+    ck_assert(!contains(fake.tag_changes, "@left"));
+    stop_fake(&a);
+}
+
 TEST(close_completes_although_the_agent_ignores_the_tag_request)
 {
     struct host a;

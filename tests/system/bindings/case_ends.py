@@ -15,7 +15,12 @@ def work(): sys.stdin.readline()
 """
 BLOCK = "with Actor(url, 'g', name=name):\n    work()\n    "
 BARE = "actor = Actor(url, 'g', name=name).start()\nwork()\n"
-IN_TASK = "async def main():\n    async with Actor(url, 'g', name=name):\n        work()\n        {}\nasyncio.run(main())"
+IN_TASK = """
+async def main():
+    async with Actor(url, 'g', name=name):
+        work()
+        {}
+asyncio.run(main())"""
 REPORTED = "try: {}[0]\nexcept KeyError: sys.last_type, sys.last_value, sys.last_traceback = sys.exc_info()\n"
 
 ENDS = {

@@ -122,7 +122,7 @@ def page_takeover(world: World) -> None:
     world.wait("loss on the page", SIGHT, lambda: "lost" in shown.state(leader.name))
     seen = now() - killed_at
     check_duration(seen, SIGHT + ALLOWANCE, f"{leader.name} was shown lost only after {seen:.2f} s")
-    lost = world.await_event("leave", 1, after=killed_at, node=viewer)
+    lost = world.await_event("peer", 1, after=killed_at, node=viewer)  # prompt, unlike the leave
     successor = world.await_event("steady", 10, after=killed_at, but=leader).node
     took = world.await_event(("steady", "steady-ping"), 10, after=lost.mono, node=viewer).mono - lost.mono
     world.wait("the successor's mark", SIGHT, lambda: shown.browser.holder(LEADER) == successor.name)
