@@ -70,6 +70,11 @@ def two_agents_send_one_alert(world: World) -> None:
     check(await_names(world, lambda: chat.taken, body["names"])["gone"] == [], chat.taken)
 
 
+def await_caught_up(world, agent):
+    world.wait(f"the confirmed list of {agent.name}", 15,
+               lambda: not any(map(api.ask(agent.socket, "/v1/groups/g")[1].get, ("outdated", "unconfirmed"))))
+
+
 @case(seconds=55, timing=DEFAULTS, long_lease=True, partitioned=True, slack=0.05)
 def agent_that_is_cut_off_repeats_no_alert(world: World) -> None:
     """The request of an agent is stuck on its way to the broker, so the silence of the sender means nothing."""
@@ -80,8 +85,7 @@ def agent_that_is_cut_off_repeats_no_alert(world: World) -> None:
     stored_agent(world, "a", *options)
     await_names(world, lambda: chat.taken, [])
     other = stored_agent(world, "b", *options, "--profile=minimal", url=proxy.url)
-    world.wait("the other's list", 15,
-               lambda: not any(map(api.ask(other.socket, "/v1/groups/g")[1].get, ("outdated", "unconfirmed"))))
+    await_caught_up(world, other)
     proxy.cut()
     wait_until(now() + 30)
     check([body["node"] for body in chat.taken] == ["a"], chat.taken)
@@ -136,7 +140,8 @@ def agent_with_only_alerts_records_no_lost_redundancy(world: World) -> None:
     presence = "--on=alert=true", "--on=join=true", "--on=leave=true"
     hooks = {"a": presence, "b": (f"--on=incident={chat.url}",), "c": ()}
     agents = {name: stored_agent(world, name, "--never", *hooks[name]) for name in hooks}
-    world.wait("all members", 20, lambda: len(api.ask(agents["a"].socket, "/v1/groups/g/names")[1]["names"]) == 3)
+    for agent in agents.values():
+        await_caught_up(world, agent)
     agents["c"].kill()
     await_cause(world, agents["a"], "member-silent", 60)
     world.wait("the incident", 60, lambda: chat.taken)
