@@ -199,7 +199,7 @@ def minimal_profile_leads_for_a_service(world: World) -> None:
     """Under the profile minimal, only a group with a service has a steady leader."""
     file = Site(world).dir / "minimal.conf"
     for group, leads in (("", False), ('service { exec = { "sleep", "9" } }', True)):
-        file.write_text(f"profile = minimal\ngroup g {{ {group} }}\n")
+        file.write_text(f"transport = local:\nprofile = minimal\ngroup g {{ {group} }}\n")
         file.chmod(0o644)
         printed = subprocess.run([ACTORD, "-c", file, "--check"], capture_output=True, text=True, check=True).stdout
         check(("no steady leader" not in printed) == leads and "member list" not in printed, printed)

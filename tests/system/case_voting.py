@@ -205,7 +205,7 @@ def voting_mistakes(world: World) -> None:
         return all(text in done.stdout + done.stderr for text in ("is named a,", "floating address 192.0.2.9"))
 
     node.left_at.append(now())
-    for done in (world.run("--check", "-n", "a", "-c", str(config)), ctl(node, "reload")):
+    for done in (world.run("--check", "-n", "a", "-t", world.url, "-c", str(config)), ctl(node, "reload")):
         check(done.returncode == 0 and warns(done), done)
     world.wait("a warning", WAIT, lambda: warns(ctl(node, "check")))
     other = start_agent(world, "d", "--voters", "x,y,z")
