@@ -132,6 +132,25 @@ def alert_does_not_outlast_a_suspend(world: World) -> None:
     check(chat.taken[before]["names"] == [], chat.taken[before:])
 
 
+@case(seconds=30, timing=TOLERANT, long_lease=True)
+def receipt_is_not_dated_by_the_end_of_a_suspend(world: World) -> None:
+    """An agent that took a delivery for a later one would let the sender omit the returns in between."""
+    world.start_broker()
+    chat = Webhook(world)
+    options = "--alert-wait=4", "--alert-interval=1", "--leave-after=600", "--keepalive=60", f"--on=alert={chat.url}"
+    stored_agent(world, "a", *options)
+    sleeper = stored_agent(world, "b", *options)
+    await_caught_up(world, sleeper)
+    sleeper.freeze()
+    await_names(world, lambda: chat.taken, [])
+    wait_until(now() + 5)
+    sleeper.thaw()
+    world.wait("the stored receipt", 20, lambda: has_stored(world, "b/*.alerts", '"hash":"'))
+    files = (world.dir / f"{name}/g+{name}.alerts" for name in "ab")
+    times = [record["time_ms"] for file in files for record in json.loads(file.read_text())["record"].values()]
+    check(abs(times[0] - times[1]) < 2000, times)
+
+
 @case(seconds=40, timing=STEADY, long_lease=True)
 def agent_with_only_alerts_records_no_lost_redundancy(world: World) -> None:
     """Without a leader, only the agent that has a hook for incidents records that a member has failed."""

@@ -525,6 +525,8 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     }
     ((struct alerts *)self)->groups[group->number] = alerts;
     alerts->group = group;
+    alerts->ran_ns = clock_boottime_ns();
+    alerts->woke_ns = ALERT_LONG_AGO;
     alert_names_init(&alerts->names, random_seed());
     uv_timer_init(actor_link_loop(group->agent->link), &alerts->timer);
     alerts->timer.data = alerts;
@@ -592,6 +594,11 @@ static void on_message(void *self, struct agent_group *group, const char *sender
         return;
     }
     const struct alert_times times = times_of(group);
+    // AL5: a receipt that has waited through a suspend would date its delivery too late.
+    const bool has_just_woken = times.now_ns - alerts->woke_ns < alert_precision_ns(&times);
+    if (has_just_woken || has_missed_timer(alerts, times.now_ns)) {
+        return;
+    }
     refresh(alerts, &times);
     step(to, &times, input);
     wake(alerts);
