@@ -120,6 +120,17 @@ TEST(old_report_does_not_count)
     ck_assert(waits_as_leader(11));
 }
 
+TEST(report_lasts_while_the_service_is_stopped, .loops = 2)
+{
+    bool is_cut_off = _i == 1;
+    step(SUCCESSION_UNMOUNTED, 10);
+    for (int i = 0; i < 10; i++) {
+        now_ns += (is_cut_off && i == 5 ? 8 : 3) * NS_PER_S;
+        succession_renew_disk_report(&state, now_ns);
+    }
+    ck_assert(waits_as_leader(11) == is_cut_off);
+}
+
 TEST(leader_that_still_waits_offers_no_disks)
 {
     ck_assert(waits_as_leader(11));

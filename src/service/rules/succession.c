@@ -67,7 +67,16 @@ bool succession_offer_disks(struct succession *state, bool is_active, int64_t no
         return false;
     }
     state->has_offered_disks = true;
+    state->unmounted_epoch = state->epoch;
+    state->unmounted_ns = now_ns;
     return true;
+}
+
+void succession_renew_disk_report(struct succession *state, int64_t now_ns)
+{
+    if (now_ns < state->unmounted_ns + PROOF_NS) {
+        state->unmounted_ns = now_ns;
+    }
 }
 
 static void note_lease(struct succession *state, int64_t until_ns, int64_t now_ns)

@@ -13,7 +13,7 @@ struct succession {
     int64_t timeout_ns;       // when it was last announced
     int64_t unmount_ns;       // how long the disks may need to stop; set by the caller; 0: no disks
     uint64_t other_epoch;     // the highest of another leader; 0: none is known
-    uint64_t unmounted_epoch; // of the last SUCCESSION_UNMOUNTED
+    uint64_t unmounted_epoch; // of the last report of unmounted disks
     int64_t unmounted_ns;     // when that came
     // This node's current or last tenure:
     bool is_leader;
@@ -52,6 +52,9 @@ uint64_t succession_step(struct succession *state, struct succession_input input
 // Whether this host must report now that its disks are unmounted. It does so before it releases its
 // lease, because its agent may exit before it learns of a successor.
 bool succession_offer_disks(struct succession *state, bool is_active, int64_t now_ns);
+
+// Keeps a valid report of unmounted disks from ageing. Call while no host may mount them.
+void succession_renew_disk_report(struct succession *state, int64_t now_ns);
 
 // Returns how long this host waits as a new leader, unless a clean stop is reported.
 int64_t succession_wait_ns(const struct succession *state);

@@ -2,6 +2,7 @@
 #include "clean_stop.h"
 
 #include "base/os/clock.h"
+#include "daemon/agent/agent.h"
 #include "daemon/agent/epoch_file.h"
 #include "runners.h"
 
@@ -20,6 +21,11 @@ void clean_stop_step(const struct agent_group *group, struct service_state *serv
                      struct succession_input input)
 {
     int64_t now_ns = clock_boottime_ns();
+    // A host that is cut off could miss the order to start.
+    if (agent_group_mode(group) == MODE_STOPPED && actor_link_is_up(group->agent->link)) {
+        succession_renew_disk_report(&service->succession, now_ns);
+    }
+
     uint64_t heir = succession_step(&service->succession, input, service->is_active, now_ns);
     if (heir != 0) {
         send_report(group, CLEAN_STOP_PREFIX, heir);
