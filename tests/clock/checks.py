@@ -3,6 +3,7 @@
 
 import ctypes
 import os
+import pathlib
 import select
 import signal
 import socket
@@ -94,10 +95,12 @@ def compute():
         os.waitpid(SLEEPER.pid, os.WNOHANG)  # /proc/ID/stat says "sleeping" during this call
 
 
-def exchange_messages():
+def exchange_messages(family, address):
     """At each moment either side may seem to sleep. With Nagle's algorithm, each second write awaits an ACK."""
-    with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname()) as client:
-        with server.accept()[0] as far, subprocess.Popen(["cat"], stdin=far, stdout=far):
+    echo_pairs = ["dd", "bs=2", "iflag=fullblock", "status=none"]  # an echo of the first byte would carry its ACK
+    server = socket.create_server((address, 0), family=family)
+    with server, socket.create_connection(server.getsockname()[:2]) as client:
+        with server.accept()[0] as far, subprocess.Popen(echo_pairs, stdin=far, stdout=far):
             for _ in range(2000):
                 client.send(b"a")
                 client.send(b"b")
@@ -127,11 +130,13 @@ def kill_processes():
 
 WORK = {
     "computing": compute,
-    "TCP": exchange_messages,
+    "TCP": lambda: exchange_messages(socket.AF_INET, "127.0.0.1"),
     "starting processes": start_processes,
     "killing processes": kill_processes,
     "a disk": flush_file,
 }
+if os.path.exists("/proc/net/if_inet6") and pathlib.Path("/proc/net/if_inet6").read_text():
+    WORK["TCP over IPv6"] = lambda: exchange_messages(socket.AF_INET6, "::1")
 
 
 def lasts(name, action, least, most):
