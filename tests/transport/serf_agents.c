@@ -4,6 +4,7 @@
 #include "process.h"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -19,6 +20,55 @@ static const char *path_of(const struct serf_agents *agents, int number, const c
     static char path[PATH_BYTES];
     snprintf(path, sizeof path, "%s/%d.%s", agents->directory, number, what);
     return path;
+}
+
+// --- Logs --------------------------------------------------------------------------------------
+
+// Returns the end of the agent's log.
+static const char *log_tail(const struct serf_agents *agents, int number)
+{
+    static char tail[TAIL_BYTES];
+    FILE *file = fopen(path_of(agents, number, "log"), "r");
+    if (file == NULL) {
+        return "nothing";
+    }
+    if (fseek(file, -(TAIL_BYTES - 1), SEEK_END) != 0) {
+        rewind(file); // the log is shorter than the buffer
+    }
+    tail[fread(tail, 1, sizeof tail - 1, file)] = '\0';
+    fclose(file);
+    return tail;
+}
+
+static void print_logs(const struct serf_agents *agents)
+{
+    for (int i = 0; i < SERF_AGENTS_MAX; i++) {
+        if (access(path_of(agents, i, "log"), F_OK) == 0) {
+            dprintf(STDERR_FILENO, "The log of Serf agent %d ends with:\n%s\n", i,
+                    log_tail(agents, i));
+        }
+    }
+}
+
+// A test that fails or times out runs no teardown, so another process prints the logs when the test
+// has ended. A test that passes has removed them by then.
+static void start_reporter(struct serf_agents *agents)
+{
+    int ends[2];
+    ck_assert_int_eq(pipe2(ends, O_CLOEXEC), 0);
+    agents->reporter = fork();
+    if (agents->reporter == 0) {
+        close(ends[1]);
+        poll(&(struct pollfd){.fd = ends[0]}, 1, -1);
+        print_logs(agents);
+        _exit(0);
+    }
+
+    ck_assert_int_gt(agents->reporter, 0);
+    // Check kills the process group of a test that has ended.
+    ck_assert_int_eq(setpgid(agents->reporter, agents->reporter), 0);
+    close(ends[0]);
+    agents->reporter_fd = ends[1];
 }
 
 // --- Files and ports ---------------------------------------------------------------------------
@@ -37,6 +87,7 @@ void serf_agents_init(struct serf_agents *agents, const char *profile)
 {
     *agents = (struct serf_agents){.directory = "/tmp/test-serf-XXXXXX", .profile = profile};
     ck_assert_ptr_nonnull(mkdtemp(agents->directory));
+    start_reporter(agents);
     for (int i = 0; i < SERF_AGENTS_MAX; i++) {
         agents->all[i].gossip_port = free_gossip_port();
         agents->all[i].rpc_port = free_port(SOCK_STREAM);
@@ -131,22 +182,6 @@ static bool are_together(const struct serf_agents *agents)
     return true;
 }
 
-// Returns the end of the agent's log.
-static const char *log_tail(const struct serf_agents *agents, int number)
-{
-    static char tail[TAIL_BYTES];
-    FILE *file = fopen(path_of(agents, number, "log"), "r");
-    if (file == NULL) {
-        return "nothing";
-    }
-    if (fseek(file, -(TAIL_BYTES - 1), SEEK_END) != 0) {
-        rewind(file); // the log is shorter than the buffer
-    }
-    tail[fread(tail, 1, sizeof tail - 1, file)] = '\0';
-    fclose(file);
-    return tail;
-}
-
 void serf_agents_run(struct serf_agents *agents, int number, const char *more)
 {
     struct serf_agent *agent = &agents->all[number];
@@ -156,10 +191,8 @@ void serf_agents_run(struct serf_agents *agents, int number, const char *more)
     snprintf(configuration, sizeof configuration, "%s", write_configuration(agents, number, more));
     agent->pid = spawn(arguments, path_of(agents, number, "log"));
     while (!is_listening(agent->rpc_port) || (!agents->apart && !are_together(agents))) {
-        ck_assert_msg(waitpid(agent->pid, NULL, WNOHANG) == 0, "the agent has ended: %s",
-                      log_tail(agents, number));
-        ck_assert_msg(++tries < TRIES, "the agents do not find each other: %s",
-                      log_tail(agents, number));
+        ck_assert_msg(waitpid(agent->pid, NULL, WNOHANG) == 0, "agent %d has ended", number);
+        ck_assert_msg(++tries < TRIES, "the agents do not find each other");
         poll(NULL, 0, PAUSE_MS);
     }
 }
@@ -196,4 +229,6 @@ void serf_agents_remove(struct serf_agents *agents)
         serf_agents_kill(agents, i);
     }
     ck_assert(remove_tree(agents->directory));
+    close(agents->reporter_fd);
+    waitpid(agents->reporter, NULL, 0);
 }

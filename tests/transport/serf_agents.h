@@ -16,7 +16,9 @@ struct serf_agents {
     // One of Serf's timing profiles. "local" is the quickest, but each agent passes an event on
     // only twice, so an event is sometimes lost even among three agents.
     const char *profile;
-    bool apart; // the agents do not join each other by themselves
+    bool apart;      // the agents do not join each other by themselves
+    pid_t reporter;  // prints the agents' logs if the test fails
+    int reporter_fd; // the reporter waits until this is closed
     struct serf_agent {
         int gossip_port, rpc_port;
         pid_t pid; // 0: not running
