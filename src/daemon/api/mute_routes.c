@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "mute_routes.h"
 
-#include "api.h"
+#include "base/format/exact_json.h"
 #include "base/os/buffer.h"
 #include "base/os/clock.h"
 #include "daemon/agent/agent.h"
@@ -71,9 +71,10 @@ void mute_routes_list(struct agent_group *group, const struct request *request,
             next = json_sprintf("%" PRIu32, position - 1);
         }
     }
-    api_send_json(response,
-                  json_pack("{s:I, s:o, s:o?, s:s*}", "total", (json_int_t)table->in_force, "mutes",
-                            rows, "next", next, "outdated", register_blindness(group)));
+    json_t *body = json_pack("{s:I, s:o, s:o?, s:s*}", "total", (json_int_t)table->in_force,
+                             "mutes", rows, "next", next, "outdated", register_blindness(group));
+    response->body = exact_json_dumps(body, 0);
+    json_decref(body);
 }
 
 // --- The names that words stand for --------------------------------------------------------------
