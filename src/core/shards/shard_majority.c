@@ -36,12 +36,13 @@ static bool do_all_voters_send(const struct engine *e)
 
 // A voter without shards is heard only when it votes, and the witness only through a leader. A node
 // that may depend on them must outlast an election, and takes two of the steady leader's leases.
-int64_t shard_majority_announce(const struct engine *e, int64_t lease_ns)
+int64_t shard_majority_announce(struct shards *s, const struct engine *e, int64_t lease_ns)
 {
     if (needs_majority(e) && (e->config.voter_count % 2 == 0 || !do_all_voters_send(e))) {
         lease_ns = params_lease_ns(&e->params, 2 * lease_length_ns(e));
     }
-    return e->shards->announced_ns = lease_ns;
+    s->announced_ns = lease_ns;
+    return lease_ns;
 }
 
 // Returns the latest time for which more than half of the voters vouch.
@@ -61,11 +62,11 @@ static int64_t vouched_ns(const struct engine *e)
     return latest_ns;
 }
 
-static void vouch(const struct engine *e, struct name node, int64_t until_ns)
+static void vouch(struct shards *s, const struct engine *e, struct name node, int64_t until_ns)
 {
     int voter = voter_index(e, node);
     if (voter >= 0) {
-        e->shards->voters_ns[voter] = later(e->shards->voters_ns[voter], until_ns);
+        s->voters_ns[voter] = later(s->voters_ns[voter], until_ns);
     }
 }
 
@@ -83,9 +84,9 @@ static bool shows_aided_leader(const struct engine *e, const struct message *m)
     return has_witness || (m->lease.unsafe & UNSAFE_SOLO) != 0;
 }
 
-void shard_majority_step(const struct engine *e, const struct input *input, int64_t lease_ns)
+void shard_majority_step(struct shards *s, const struct engine *e, const struct input *input,
+                         int64_t lease_ns)
 {
-    struct shards *s = e->shards;
     if (!needs_majority(e)) {
         return;
     }
@@ -93,9 +94,9 @@ void shard_majority_step(const struct engine *e, const struct input *input, int6
     s->voter_count = e->config.voter_count;
     const struct message *m = input->type == INPUT_MESSAGE ? input->message : NULL;
     int64_t until_ns = e->now_ns + lease_less_margin_ns(later(s->announced_ns, lease_ns));
-    vouch(e, e->config.name, until_ns);
+    vouch(s, e, e->config.name, until_ns);
     if (m != NULL && (m->type == MESSAGE_SHARDS || message_is_lease_type(m->type))) {
-        vouch(e, m->node, until_ns);
+        vouch(s, e, m->node, until_ns);
     }
     s->majority_ns = later(s->majority_ns, vouched_ns(e));
 

@@ -9,9 +9,10 @@
 int64_t shard_majority_until_ns(const struct engine *e);
 
 // Returns the `for` of a message that is sent now, which is at least `lease_ns`.
-int64_t shard_majority_announce(const struct engine *e, int64_t lease_ns);
+int64_t shard_majority_announce(struct shards *s, const struct engine *e, int64_t lease_ns);
 
 // Call with every input. `lease_ns` is the lease of the shards.
-void shard_majority_step(const struct engine *e, const struct input *input, int64_t lease_ns);
+void shard_majority_step(struct shards *s, const struct engine *e, const struct input *input,
+                         int64_t lease_ns);
 
 #endif

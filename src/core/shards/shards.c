@@ -186,7 +186,7 @@ static void send_state(const struct engine *e, struct effects *fx)
     m->unready = !s->is_ready || !has_majority(e);
     m->lease.seq = s->seq;
     m->lease.for_ms =
-        (uint32_t)((shard_majority_announce(e, lease_ns(s)) + NS_PER_MS - 1) / NS_PER_MS);
+        (uint32_t)((shard_majority_announce(s, e, lease_ns(s)) + NS_PER_MS - 1) / NS_PER_MS);
     m->shards = (struct shard_fields){s->setup.layout, shard_set_encode(&s->owns, s->bitmaps[0]),
                                       shard_set_encode(&s->wants, s->bitmaps[1])};
     mark_listed(e, &s->owns);
@@ -392,7 +392,7 @@ static void expect_newcomer(const struct engine *e, struct name node)
 static void follow_majority(const struct engine *e, const struct input *input)
 {
     bool had_majority = has_majority(e);
-    shard_majority_step(e, input, lease_ns(e->shards));
+    shard_majority_step(e->shards, e, input, lease_ns(e->shards));
     if (!had_majority && has_majority(e)) {
         listen_again(e);
     }
