@@ -256,8 +256,9 @@ void command_line_print_help(void)
         }
     }
     printf("\nExit status: 0 after SIGTERM or SIGINT, 1 after a failure, 2 for an invalid "
-           "configuration.\nA command that ends by itself passes on its status.\nSee actord(8) and "
-           "actord.conf(5).\n");
+           "configuration.\nWith a command, the status tells how that ended, or which signal "
+           "stopped it.\n"
+           "See actord(8) and actord.conf(5).\n");
 }
 
 void command_line_print_usage(void)

@@ -741,7 +741,7 @@ const struct option_def options_table[] = {
      .is_per_group = true,
      .may_repeat = true,
      .argument = "TOPIC",
-     .help = "follow devices by their own topics: a filter whose first + is the name, a family "
+     .help = "follow devices by their own topics: a filter whose + is the name, a family "
              "such as tasmota, or auto for all families; implies --stations; may be repeated",
      .set_value = option_add_watch},
     {.name = "events-to",
