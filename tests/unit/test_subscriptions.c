@@ -79,6 +79,19 @@ TEST(refused_filter_waits_up_to_5_s_or_an_hour_if_optional, .loops = 2)
     ck_assert(await_requests("a") == 0 && !missing->is_late);
 }
 
+TEST(only_the_first_grant_after_a_refusal_is_late)
+{
+    ck_assert(subscriptions_add(&set, "a", false));
+    reconnect();
+    await_requests("a");
+    receive(ACTOR_CLIENT_REFUSED, "a");
+    await_requests("a");
+    receive(ACTOR_CLIENT_SUBSCRIBED, "a");
+    ck_assert(subscriptions_find(&set, "a")->is_late);
+    receive(ACTOR_CLIENT_SUBSCRIBED, "a");
+    ck_assert(!subscriptions_find(&set, "a")->is_late);
+}
+
 TEST(optional_filter_that_ends_the_connection_waits_1_to_32_hours)
 {
     static const int hours[] = {1, 2, 4, 8, 16, 32, 32};

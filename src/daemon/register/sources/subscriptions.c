@@ -119,6 +119,10 @@ const struct subscription *subscriptions_event(struct subscriptions *set,
         return NULL;
     }
     if (event->type == ACTOR_CLIENT_SUBSCRIBED) {
+        // Others may request a granted filter again, and that grant ends no interruption.
+        if (answered->state == FILTER_GRANTED) {
+            answered->is_late = false;
+        }
         answered->state = FILTER_GRANTED;
         answered->was_granted = true;
         answered->failures = answered->losses = 0;

@@ -11,7 +11,7 @@ struct subscription {
     uint16_t source;  // for struct station_message
     bool is_optional; // its failure is no fault
     enum { FILTER_WANTED, FILTER_REQUESTED, FILTER_GRANTED } state;
-    bool is_late;     // a request on this connection has failed
+    bool is_late;     // a request on this connection has failed; a repeated grant clears it
     bool was_granted; // at its last request
     int losses;       // connections in a row that its request may have ended
     int failures;     // in a row
