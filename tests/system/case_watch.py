@@ -13,7 +13,7 @@ from case_records import NO_RETAINED
 from cases import case
 from clock import check, now, wait_until
 from ctl import ask, ctl
-from policy_relay import CLOSE, PASS, SUBSCRIBE, PolicyRelay
+from policy_relay import CLOSE, PASS, REFUSE, SUBSCRIBE, PolicyRelay
 from processes import ACTORD, free_port
 from proxy import Proxy
 from subscriber import Subscriber, stored_agent
@@ -348,6 +348,35 @@ def watch_ignores_a_stale_online(world):
     topic.expect("join", "x", 20)
 
 
+@case(seconds=15, timing=TOLERANT, long_lease=True)
+def watch_stops_will_checks_that_disconnect(world):
+    """A broker refuses one check of a will, and disconnects for the next. Only that watch's checks then end."""
+    world.start_broker()
+    relay, topic, filters = PolicyRelay(world), Subscriber(world, stations=True), []
+
+    def policy(_connection, kind, name):
+        if kind != SUBSCRIBE:
+            return PASS
+        filters.append(name)
+        return {"w/status": REFUSE, "x/status": CLOSE, "y/status": CLOSE}.get(name, PASS)
+
+    relay.policy = policy
+    agent = start_watcher(world, "--watch", "esphome", "--watch", "wled", url=relay.url)
+    retain(topic.tap, dict.fromkeys(("w/status", "x/status", "y/status", "wled/z/status"), "online"))
+    topic.expect("join", "wxyz", 20)
+    topic.tap.publish("w/status", b"offline")
+    world.await_word(agent, "may report that dead device as back")
+    topic.tap.publish("x/status", b"offline")
+    world.await_word(agent, "no longer checked")
+    topic.tap.publish("p/status", b"online", retain=True)
+    await_states(world, agent.socket, dict.fromkeys("pwxyz", "online"))
+    for state_topic in "y/status", "wled/z/status":
+        topic.tap.publish(state_topic, b"offline")
+    await_stored(world, "a", b'"topic":"wled/z/status","stale":true')
+    await_states(world, agent.socket, dict.fromkeys("pwx", "online") | dict.fromkeys("yz", "offline"))
+    check("y/status" not in filters, f"the agent provokes the broker again: {filters}")
+
+
 @case(seconds=140, timing=DEFAULTS, slack=0.2)
 def watch_lists_a_cleared_device_at_its_death(world):
     """A will lists a name again whose topic was cleared long before, also after a restart. An early will does not."""
@@ -381,3 +410,16 @@ def watch_with_a_longer_period_extends_the_timeout(world):
     left = now()
     topic.expect("leave", "x", 60)
     check(now() - left > 9, "the device has left by the old period")
+
+
+@case(seconds=15, timing=TOLERANT, long_lease=True)
+def watch_with_another_filter_keeps_the_timeout(world):
+    """A reload changes a filter, and its device does not get the long `every` of an unrelated watch."""
+    world.start_broker()
+    config = 'group g { watch { topic = "%s"  every = 3 }  watch { topic = "daily/+/t"  every = 86400 } }'
+    topic, agent = Subscriber(world, stations=True), start_recipe(world, "g", config % "s/+/#")
+    topic.tap.publish("s/x/t", b"5")
+    topic.expect("join", "x", 20)
+    (world.dir / "actord.conf").write_text(config % "s/+/t")
+    check(ctl(agent, "reload").returncode == 0, "the reload has failed")
+    topic.expect("leave", "x", 30)

@@ -16,11 +16,12 @@
 enum { EMPTY_WARNING_S = 30, IDLE_WARNING_S = 300 };
 
 struct watch_driver {
-    uint64_t granted; // a bit for each watch that is subscribed
+    uint64_t granted;   // a bit for each watch that is subscribed
+    uint64_t unchecked; // a bit for each watch whose will check may have ended a connection
     bool has_judged_emptiness, has_judged_idleness;
     bool was_overrun;  // words may have been dropped, and were not asked for yet
     bool has_recalled; // a retained word that its wildcard did not get
-    struct log_failure families, depth, recall_refusal;
+    struct log_failure families, depth, recall_refusal, check_refusal;
     struct watch_recall recall, will_check;
     struct watch_tally tallies[];
 };
@@ -191,11 +192,37 @@ static void on_granted(struct group_register *self, const char *filter)
     }
 }
 
+// Each further disconnection would let a retained `online` cancel the leave of a dead device.
+static void stop_denied_checks(struct group_register *self)
+{
+    const struct watches *watches = watches_of(self);
+    const uint64_t suspects = watch_recall_lose_checks(&self->watching->will_check, watches);
+    self->watching->unchecked |= suspects;
+    for (uint64_t bits = suspects; bits != 0; bits &= bits - 1) {
+        log_printf(ACTOR_LOG_WARNING,
+                   "group %s: the connection has ended while checking a will of the watch %s -> "
+                   "its wills are no longer checked, and a dead device may be listed as online "
+                   "(allow the full topics in the broker's ACL, and restart the agent)",
+                   self->group->settings->name, watches->all[__builtin_ctzll(bits)].topic);
+    }
+}
+
+static void on_check_answered(struct group_register *self, const struct actor_client_event *event)
+{
+    self->watching->will_check.answers++;
+    if (event->type == ACTOR_CLIENT_REFUSED) {
+        log_failure_warn(&self->watching->check_refusal,
+                         "group %s: %s -> a reconnect may report that dead device as back, unless "
+                         "its will is retained (allow the full topics in the broker's ACL)",
+                         self->group->settings->name, printable_text(event->reason).text);
+    }
+}
+
 static void on_down(struct group_register *self)
 {
     struct watch_driver *driver = self->watching;
     driver->granted = 0;
-    watch_recall_lose(&driver->will_check, self->station_register.now.ns);
+    stop_denied_checks(self);
     if (watch_recall_lose(&driver->recall, self->station_register.now.ns)) {
         log_failure_warn(
             &driver->recall_refusal,
@@ -211,6 +238,9 @@ void watch_driver_event(struct group_register *self, const struct actor_client_e
     struct watch_driver *driver = self->watching;
     if (driver == NULL) {
         return;
+    }
+    if (event->is_subscription && watch_recall_has(&driver->will_check, event->topic)) {
+        on_check_answered(self, event);
     }
     if (event->type == ACTOR_CLIENT_DOWN) {
         on_down(self);
@@ -264,9 +294,9 @@ int64_t watch_driver_run(struct group_register *self)
     }
     const int64_t recall_ns = watch_recall_run(&driver->recall, watches_of(self), driver->granted,
                                                &stations->names, self->client, stations->now.ns);
-    const int64_t check_ns =
-        watch_recall_run(&driver->will_check, watches_of(self), driver->granted, &stations->names,
-                         self->client, stations->now.ns);
+    const int64_t check_ns = watch_recall_run(&driver->will_check, watches_of(self),
+                                              driver->granted & ~driver->unchecked,
+                                              &stations->names, self->client, stations->now.ns);
     return MIN(recall_ns, check_ns);
 }
 
@@ -302,7 +332,7 @@ static uint32_t expected_every_s(const struct group_register *self,
 {
     const struct watches *watches = watches_of(self);
     const uint16_t source = entry->observed.source;
-    uint32_t longest_s = 0;
+    uint32_t shortest_s = 0;
     if (source == self->reports_source) {
         return 0;
     }
@@ -314,10 +344,13 @@ static uint32_t expected_every_s(const struct group_register *self,
         if (source == subscription_source(watch->topic) || watch_selects_name(watch, entry->name)) {
             return watch->every_s;
         }
-        longest_s = MAX(longest_s, watch->every_s);
+        if (shortest_s == 0 || watch->every_s < shortest_s) {
+            shortest_s = watch->every_s;
+        }
     }
-    // Any watch may have replaced the filter. A name without a source may be no device at all.
-    return source != 0 ? longest_s : 0;
+    // Any watch may have replaced the filter, and an unrelated one must not delay a leave. A name
+    // without a source may be no device at all.
+    return source != 0 ? shortest_s : 0;
 }
 
 bool watch_driver_open(struct group_register *self)

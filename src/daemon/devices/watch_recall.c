@@ -29,7 +29,7 @@ void watch_recall_note_will(struct watch_recall *recall, int64_t now_ns)
     // The present pass goes on, so that a stream of wills cannot keep it from the last entries.
     recall->is_repeated = recall->due_ns != 0;
     if (!recall->is_repeated) {
-        recall->due_ns = MAX(now_ns + BATCH_MS * NS_PER_MS, recall->paused_ns);
+        recall->due_ns = now_ns + BATCH_MS * NS_PER_MS;
         recall->next = 0;
     }
 }
@@ -82,6 +82,23 @@ static bool is_filter(const struct watches *watches, const char *topic)
         }
     }
     return false;
+}
+
+uint64_t watch_recall_lose_checks(struct watch_recall *recall, const struct watches *watches)
+{
+    uint64_t suspects = 0;
+    for (int at = recall->answers; at < recall->count; at++) {
+        const char *topic = recall->topics[at];
+        for (int i = 0; i < watches->count; i++) {
+            // The broker has already granted a topic that is a filter.
+            if (watch_matches(&watches->all[i], topic) && !is_filter(watches, topic)) {
+                suspects |= UINT64_C(1) << i;
+            }
+        }
+    }
+    recall->due_ns = 0;
+    recall->count = 0;
+    return suspects;
 }
 
 // Adds the stored topic, or at most one for each section.
@@ -141,6 +158,7 @@ int64_t watch_recall_run(struct watch_recall *recall, const struct watches *watc
             add_topics(recall, watches, granted, entry);
         }
     }
+    recall->answers = 0;
     for (int i = 0; i < recall->count; i++) {
         actor_client_subscribe(client, recall->topics[i]);
     }

@@ -21,6 +21,7 @@ struct watch_recall {
     int losses;        // connections that have ended during a batch, since the last complete pass
     uint32_t next;     // the index of an entry
     int count;         // of the topics that are subscribed
+    int answers;       // to their requests, which arrive in order; the caller counts them
     char topics[RECALL_BATCH + WATCH_SECTIONS_MAX][WATCH_TEXT_BYTES];
     bool is_refused; // a request of the present pass; the caller sets it, with `has_failed`
     bool has_failed; // until a pass is complete without a refusal
@@ -35,6 +36,10 @@ void watch_recall_note_will(struct watch_recall *recall, int64_t now_ns);
 // Notes the end of the connection. Returns true if a batch may have caused it, since some brokers
 // deny a subscription by disconnecting. The next pass then waits, for longer each time.
 bool watch_recall_lose(struct watch_recall *recall, int64_t now_ns);
+
+// Notes the end of the connection for the checks of wills. Returns a bit for each watch with an
+// unanswered request, which the broker may have denied by disconnecting.
+uint64_t watch_recall_lose_checks(struct watch_recall *recall, const struct watches *watches);
 
 // `granted` has a bit for each watch that is subscribed. Returns when to call it again.
 int64_t watch_recall_run(struct watch_recall *recall, const struct watches *watches,
