@@ -166,7 +166,7 @@ class Actor:
         return self
 
     def close(self) -> None:
-        """Leaves the group, and closes the link unless it is shared."""
+        """Leaves the group in order, even after an exception, and closes the link unless it is shared."""
         if self._owns_link:
             self.link.close()
         elif self in self.link._actors:

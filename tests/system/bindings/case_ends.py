@@ -32,6 +32,7 @@ ENDS = {
     "exit": ("left", BLOCK + "sys.exit(1)"),
     "cancel": ("left", IN_TASK.format("raise asyncio.CancelledError")),
     "bare-interrupt": ("left", BARE + "raise KeyboardInterrupt"),
+    "close": ("left", BARE + "try: {}[0]\nfinally: actor.close()"),
     "other-group": ("left", "with Link(url, name=name) as link, Actor(link, 'g'):\n"
                             "    try:\n        with Actor(link, 'h'): work(), {}[0]\n    except KeyError: pass"),
     "prompt": ("left", BARE + REPORTED + "sys.ps1 = '>>> '"),
