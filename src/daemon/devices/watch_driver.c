@@ -60,8 +60,8 @@ static void warn(struct group_register *self, const struct watched *watched,
     const char *group = self->group->settings->name;
     if (reading->may_be_will && !watch->ignores_wills) {
         log_failure_warn(&tally->log,
-                         "group %s: the watch %s does not understand '%s' on %s -> it counts "
-                         "neither as a will nor as a sign of life (list the word in `offline` or "
+                         "group %s: the watch %s does not understand '%s' on %s -> it does not "
+                         "count as a will, and lists no new device (list the word in `offline` or "
                          "`online`)",
                          group, watch->topic, tally->payload.text, tally->topic.text);
     }
