@@ -86,9 +86,10 @@ def unequal_leases_degrade_the_standby(world: World) -> None:
     for other in (leader, equal, watcher):
         check("leases-differ" not in causes(other) and not other.said("leases-differ"), other.log)
 
-    for longer in (equal, leader):
-        longer.terminate()
-        longer.expect(0)
+    equal.terminate()
+    equal.expect(-signal.SIGTERM)
+    leader.terminate()
+    leader.expect(0)
     world.wait("the end of the cause", 20, lambda: "leases-differ" not in causes(shorter))
 
 

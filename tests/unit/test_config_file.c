@@ -69,12 +69,14 @@ TEST(lists_have_each_element_once)
 
 static const char *const good[] = {
     "",
-    "transport = local:\ngroup g { service { vip = { 192.0.2.9/24, 2001:db8::9 } device = eth0 "
-    "grace = 1m } }\n",
-    "transport = local:\ngroup g { service { unit = a ocf x { agent = ocf:p:T params = { a=1, b= } "
-    "} unit += b } }\n",
-    "transport = local:\ngroup g { service { exec = a user = b check { exec = c } } check { exec = "
-    "e } }\n",
+    ("transport = local:\ngroup g { service { vip = { 192.0.2.9/24, 2001:db8::9 } device = eth0 "
+     "grace = 1m } }\n"),
+    ("transport = local:\ngroup g { service { unit = a ocf x { agent = ocf:p:T params = { a=1, b= "
+     "} "
+     "} unit += b } }\n"),
+    ("transport = local:\ngroup g { service { exec = a user = b check { exec = c } } check { exec "
+     "= "
+     "e } }\n"),
     "# nothing { but a comment\n",
     "// {\n/* { \n */\n",
     "cycle = 5 # seconds\n",
