@@ -71,6 +71,22 @@ void transport_watch_leases(const struct actor_transport_ops *ops,
 #endif
 }
 
+void transport_set_key_test(const struct actor_transport_ops *ops,
+                            struct actor_transport *transport, transport_key_test_fn *test,
+                            void *link)
+{
+#ifdef HAVE_UDP
+    if (ops == &transport_udp) {
+        transport_udp_set_key_test(transport, test, link);
+    }
+#else
+    (void)ops;
+    (void)transport;
+    (void)test;
+    (void)link;
+#endif
+}
+
 void transport_watch_farewells(const struct actor_transport_ops *ops,
                                struct actor_transport *transport, transport_farewell_fn *farewell)
 {

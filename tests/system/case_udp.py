@@ -244,3 +244,47 @@ def split_udp(world: World) -> None:
     for side in sides:
         check(any(world.events("recover", healing, node) for node in side),
               f"none of {' '.join(node.name for node in side)} reports that the islands have met")
+
+
+# --- A neighbouring group with the same name and another key ---------------------------------------
+
+
+def start_with_key(world: World, name: str, digit: str) -> Node:
+    key = world.dir / f"{name}.key"
+    key.touch(0o600)
+    key.write_text(digit * 64)
+    return world.node(name, "--key-file", str(key))
+
+
+@case(seconds=15, timing=TOLERANT, partitioned=True)
+def other_key_does_not_attract_udp(world: World) -> None:
+    """Hosts whose routes lead to private networks do not move to a neighbour, but find each other by their probes."""
+    world.overlap_allowed = float("inf")
+    lan = start_lan(world, "abx", BY_ROUTE)
+    for number in 1, 2:
+        lan.host(number).ip("link add nat type veth peer name far", "link set far up", "link set nat up",
+                            "address add 10.0.2.15/24 dev nat", "route replace default dev nat")
+    start_with_key(world, "x", "1")
+    a = start_with_key(world, "a", "2")
+    later = world.await_event("link-up", 5, node=a).mono + 4  # a move takes less than 2 s
+    world.await_event(TURN, 15, after=later, node=a)
+    check(not world.events("link-down", 0, a), "the node has moved to its neighbour")
+    b = start_with_key(world, "b", "2")
+    world.await_event("link-down", 5, node=a)
+    world.await_event("link-down", 10, node=b)
+
+
+@case(seconds=15, timing=TOLERANT, partitioned=True)
+def other_key_does_not_hold_udp(world: World) -> None:
+    """A host that hears only a neighbour on the interface of its route still moves to its own group."""
+    world.overlap_allowed = float("inf")
+    lan = start_lan(world, "abx", BY_ROUTE)
+    lan.host(1).ip(f"link add eth1 type veth peer name eth1 netns {lan.host(2).process.pid}")
+    for number in 1, 2:
+        lan.host(number).ip(f"address add 10.78.0.{number}/24 dev eth1", "link set eth1 up")
+    lan.host(2).ip("link set eth0 down", "route replace default dev eth1")
+    a = start_with_key(world, "a", "2")
+    up = world.await_event("link-up", 5, node=a)
+    world.await_event(TURN, 15, after=up.mono, node=start_with_key(world, "x", "1"))
+    start_with_key(world, "b", "2")
+    check("moving to eth1" in world.await_event("link-down", 10, node=a)["reason"], "another cause")

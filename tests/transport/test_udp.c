@@ -625,11 +625,12 @@ static void route_by(const char *address, const char *iface)
     network_run(line);
 }
 
-// A probe has the group "", and its group's name as the packet.
+// A probe has the group "", and its group's name with the NUL as the packet.
 static void far_say(int fd, const char *address, const char *group, const char *packet)
 {
     char bytes[DATAGRAM_MAX];
-    far_send(fd, address, bytes, write_datagram(bytes, "actor", group, packet));
+    bool is_probe = group[0] == '\0';
+    far_send(fd, address, bytes, write_datagram(bytes, "actor", group, packet) + is_probe);
 }
 
 static int far_open_on_eth1(void)

@@ -9,7 +9,8 @@
 //   the rest the packet
 //
 // With an empty group name, a unicast datagram is a keepalive, or with one more byte a goodbye. A
-// multicast datagram is then a probe (search.h), and the rest is the name of the group.
+// multicast datagram is then a probe (search.h), and the rest is the name of the group, a NUL, and
+// with a key an encrypted greeting (rule M4).
 //
 // The header lets several groups share an address. It also lets a node skip its own datagrams,
 // which the kernel loops back for other agents on the same host.

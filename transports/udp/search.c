@@ -45,12 +45,17 @@ static void send_probe(const struct search *search, const char *group)
     const struct search_owner *owner = &search->owner;
     struct datagram_header header;
     datagram_write_header(&header, owner->config->incarnation, owner->config->prefix, "");
-    struct iovec parts[] = {{header.bytes, header.len}, {(void *)group, strlen(group)}};
+    uint8_t body[NAME_BYTES + 1 + PACKET_BYTES];
+    size_t len = strlen(group) + 1;
+    memcpy(body, group, len);
+    if (owner->config->is_encrypted) {
+        len += owner->config->host_ops->greeting(owner->config->host, group, body + len);
+    }
+    struct iovec parts[] = {{header.bytes, header.len}, {body, len}};
 
     for (size_t i = 0; i < search->interfaces.count; i++) {
         if (udp_send_on(search->fd, owner->endpoint, search->interfaces.items[i], parts)) {
-            *owner->sent_bytes +=
-                udp_header_bytes(&owner->endpoint->address) + header.len + strlen(group);
+            *owner->sent_bytes += udp_header_bytes(&owner->endpoint->address) + header.len + len;
         }
     }
 }
@@ -102,6 +107,20 @@ static bool is_searched(const struct search *search, unsigned index)
     return false;
 }
 
+// Takes the group and the packet out of a probe. Returns false if it is malformed.
+static bool unwrap_probe(struct datagram *datagram)
+{
+    size_t name_len = strnlen((const char *)datagram->packet, datagram->packet_len);
+    if (name_len == datagram->packet_len) {
+        return false;
+    }
+    datagram->group = datagram->packet;
+    datagram->group_len = name_len;
+    datagram->packet += name_len + 1;
+    datagram->packet_len -= name_len + 1;
+    return true;
+}
+
 // Whether the datagram is a packet or probe of a joined group, from another host.
 static bool shows_member(const struct search *search, const struct arrival *a)
 {
@@ -109,11 +128,11 @@ static bool shows_member(const struct search *search, const struct arrival *a)
     if (!is_searched(search, a->index) || datagram_parse(a->bytes, a->len, &datagram) != ACCEPTED) {
         return false;
     }
-    if (datagram.group_len == 0) {
-        datagram.group = datagram.packet;
-        datagram.group_len = datagram.packet_len;
+    if (datagram.group_len == 0 && !unwrap_probe(&datagram)) {
+        return false;
     }
-    return search->owner.is_wanted(search->owner.transport, &datagram) && !udp_is_own(&a->from);
+    return search->owner.is_from_member(search->owner.transport, &datagram) &&
+           !udp_is_own(&a->from);
 }
 
 static void on_readable(uv_poll_t *poll, int status, int events)

@@ -17,7 +17,7 @@ struct search_owner {
     const struct udp_endpoint *endpoint;
     struct channel_entry *const *groups;
     uint64_t *sent_bytes;
-    datagram_filter_fn *is_wanted;
+    datagram_filter_fn *is_from_member;
     // A node at `member` has been heard on the usable interface `name`. May call search_close().
     void (*found)(struct actor_transport *transport, const char *name,
                   const union udp_address *member);

@@ -399,6 +399,22 @@ static bool on_has_role(void *context)
 
 static const struct transport_lease_ops lease_ops = {.lost = on_lost, .has_role = on_has_role};
 
+static bool on_key_test(void *context, const char *channel, const void *bytes, size_t len)
+{
+    const struct actor_link *link = context;
+    if (link->seal == NULL) {
+        return !seal_is_encrypted(bytes, len);
+    }
+
+    const struct seal_context where = {link->config.prefix, channel};
+    struct seal_header header;
+    uint8_t packet[MESSAGE_MAX_BYTES];
+    if (seal_decrypt(link->seal, &where, bytes, len, &header, packet, &len) != DROP_NONE) {
+        return false;
+    }
+    return header.incarnation != link->nonce; // anybody can send this node's own packets back
+}
+
 static void on_farewell(void *host, const char *name, uint64_t incarnation)
 {
     struct actor_link *link = host;
@@ -628,6 +644,7 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
                                    : open_single(link, &common, error_text, error_size);
     for (unsigned i = 0; error == ACTOR_OK && i < config->transport_count; i++) {
         transport_watch_leases(link->slots[i].ops, link->slots[i].transport, &lease_ops, link);
+        transport_set_key_test(link->slots[i].ops, link->slots[i].transport, on_key_test, link);
     }
     return error;
 }
