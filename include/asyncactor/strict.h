@@ -122,6 +122,10 @@ int actor_strict_config_add_object(struct actor_strict_config *config, const cha
 // the member. Do not call it while this process has the store open: closing the file would drop the
 // store's lock. Errors: ACTOR_EINVAL or ACTOR_EIO, with a message in actor_strict_config_why().
 int actor_strict_config_check(struct actor_strict_config *config);
+// Checks likewise that the store does not belong to another node than the one that `link` names.
+// A store that cannot be read passes. Errors: ACTOR_EINVAL, with such a message.
+int actor_strict_config_check_owner(struct actor_strict_config *config,
+                                    const struct actor_link_config *link);
 
 // Makes the actor's group a strict group, which elects its leader with Raft; all nodes of the group
 // must do so. The built-in election stops. The leadership events (tag, renew, untag, ping, steady,

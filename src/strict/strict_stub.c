@@ -39,6 +39,14 @@ int actor_strict_config_check(struct actor_strict_config *config)
     return ACTOR_EUNSUPPORTED;
 }
 
+int actor_strict_config_check_owner(struct actor_strict_config *config,
+                                    const struct actor_link_config *link)
+{
+    (void)config;
+    (void)link;
+    return ACTOR_EUNSUPPORTED;
+}
+
 int actor_strict_config_set_store(struct actor_strict_config *config, const char *file)
 {
     (void)config;

@@ -260,3 +260,37 @@ def store_of_another_host_is_refused(world: World) -> None:
     world.await_word(node, "belonged to node old, and now belongs to new")
     check(add(node) == 2 and status(node)["id"] == identity, "the member has not kept its store")
     check(ask(node, "strict", "status")["leader"] == "new", "the member has kept its old name")
+
+
+@case(seconds=4)
+def store_owner_is_checked(world: World) -> None:
+    """--check refuses the store of another node, open or closed, sees a recent rename, and changes no file."""
+    store = world.dir / "a?%41.db"
+
+    def passes(name: str, *options: str) -> bool:
+        done = world.run("--check", "-g", "g", "-t", world.url, "--strict", str(store), "-n", name, *options)
+        check(done.returncode == 0 or "belongs to node" in done.stderr, done)
+        return done.returncode == 0
+
+    def files() -> dict[str, bytes]:
+        return {path.name: path.read_bytes() for path in world.dir.glob("a*.db*")}
+
+    node = start_on_host(world, "old", store.name, "--strict-expect", "1")
+    await_ready(world, [node])
+    add(node)
+    check(passes("old") and not passes("new") and passes("new", "--strict-renamed-from", "old"), "while open")
+    check(add(node) == 2, "the check has disturbed the agent")
+    node.kill()
+
+    node = start_on_host(world, "new", store.name, "--strict-renamed-from", "old")
+    await_socket(world, node.socket)
+    add(node)
+    node.freeze()
+    before = files()
+    check(passes("new") and not passes("old") and files() == before, "after a rename")
+    node.thaw()
+    node.may_end = True
+    node.process.terminate()
+    node.wait(10)
+    before = files()
+    check(passes("new") and not passes("old") and files() == before, "while closed")

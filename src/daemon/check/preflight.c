@@ -168,6 +168,18 @@ void preflight_group(const struct group_settings *group, const struct settings *
     }
 }
 
+// Not for a process that has the store open, as with preflight_group().
+static void check_store_owner(const struct settings *settings, const struct group_settings *group,
+                              struct diagnostics *errors)
+{
+    if (group->is_strict &&
+        actor_strict_config_check_owner(group->strict, settings->link) == ACTOR_EINVAL) {
+        char where[80];
+        snprintf(where, sizeof where, "group %s", group->name);
+        diagnostics_add(errors, where, "%s", actor_strict_config_why(group->strict));
+    }
+}
+
 static void check_name(const char *kind, const char *name, const char *(*problem_of)(const char *),
                        struct diagnostics *warnings)
 {
@@ -189,6 +201,7 @@ void preflight(const struct settings *settings, struct diagnostics *errors,
     preflight_duplicate_listeners(settings, errors);
     for (int i = 0; i < settings->group_count; i++) {
         preflight_group(&settings->groups[i], NULL, errors);
+        check_store_owner(settings, &settings->groups[i], errors);
         check_name("group", settings->groups[i].name, url_name_problem, warnings);
     }
     check_name("node", raw_values_text(settings->raw_values, "name"), url_name_problem, warnings);

@@ -10,25 +10,34 @@
 #include <string.h>
 #include <syslog.h>
 
-// Checks that the store belongs to this node, and records the node's name in it. A new store, or a
-// store of release 0.2.0, has no name yet and is accepted. A new host name is no exception,
-// because a clone that cannot reach the original looks just like a renamed host.
+// A new store, or a store of release 0.2.0, has no name yet and is accepted. A new host name is no
+// exception, because a clone that cannot reach the original looks just like a renamed host.
+bool replica_may_claim(const struct replica_config *config, const char *owner, char *errmsg,
+                       size_t errmsg_size)
+{
+    const char *former = config->former_node != NULL ? config->former_node : "";
+    if (owner == NULL || strcmp(owner, config->node) == 0 || strcmp(owner, former) == 0) {
+        return true;
+    }
+    snprintf(errmsg, errmsg_size,
+             "the store %s belongs to node %s, not to %s; if it is a copy, delete it so that "
+             "this node joins as a new member; if the node or its host was renamed, set "
+             "--strict-renamed-from %s",
+             config->file, owner, config->node, owner);
+    return false;
+}
+
+// Checks that the store belongs to this node, and records the node's name in it.
 bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size)
 {
-    const char *owner = replica_meta(r, "node", NULL), *node = r->config.node;
-    const char *former = r->config.former_node != NULL ? r->config.former_node : "";
+    const char *owner = replica_meta(r, STORE_NODE, NULL), *node = r->config.node;
     if (node == NULL) {
         return true;
     }
-    bool is_renamed = owner != NULL && strcmp(owner, node) != 0;
-    if (is_renamed && strcmp(owner, former) != 0) {
-        snprintf(errmsg, errmsg_size,
-                 "the store %s belongs to node %s, not to %s; if it is a copy, delete it so that "
-                 "this node joins as a new member; if the node or its host was renamed, set "
-                 "--strict-renamed-from %s",
-                 r->config.file, owner, node, owner);
+    if (!replica_may_claim(&r->config, owner, errmsg, errmsg_size)) {
         return false;
     }
+    bool is_renamed = owner != NULL && strcmp(owner, node) != 0;
     if (is_renamed) {
         char text[PATH_MAX];
         snprintf(r->former_owner, sizeof r->former_owner, "%s", owner);
@@ -36,7 +45,7 @@ bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size)
                  r->config.file, owner, node);
         r->config.callbacks->log(r->config.context, LOG_NOTICE, text);
     }
-    replica_set_meta(r, "node", node, strlen(node));
+    replica_set_meta(r, STORE_NODE, node, strlen(node));
     return true;
 }
 
@@ -62,7 +71,7 @@ static void undo_rename(const struct replica *r)
 {
     const char *former = r->former_owner;
     const struct store_value owner = {
-        .name = "node", .data = (const uint8_t *)former, .len = strlen(former)};
+        .name = STORE_NODE, .data = (const uint8_t *)former, .len = strlen(former)};
     store_write_at_close(r->store, &owner);
 }
 

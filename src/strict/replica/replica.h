@@ -51,6 +51,11 @@ struct replica_config {
     void *context;
 };
 
+// Whether the configured node may use a store that belongs to `owner`, which may be NULL. If not,
+// `errmsg` has the cause.
+bool replica_may_claim(const struct replica_config *config, const char *owner, char *errmsg,
+                       size_t errmsg_size);
+
 // Returns 0, or -1 with a message in `errmsg`. Blocks while the store is read.
 int replica_open(struct replica **replica, const struct replica_config *config, char *errmsg,
                  size_t errmsg_size);

@@ -43,6 +43,8 @@ enum { STORE_NAME_BYTES = 32 }; // maximum size of a named value's name, includi
 #define STORE_COMPACTED "compacted"
 // Key of the stored default memory limit, which applies until a log entry sets another limit.
 #define STORE_MEMORY "memory"
+// Key of the name of the node to which the store belongs.
+#define STORE_NODE "node"
 
 // The store FILE has its commit mark (commit_mark.h) in FILE-commit.
 #define STORE_MARK_SUFFIX "-commit"
@@ -169,5 +171,9 @@ bool store_delete(const char *file);
 // Returns whether the file is a writable SQLite database or can be created; if not, `errmsg` has
 // the cause. Takes no lock, so another process may have the file open.
 bool store_check(const char *file, char *errmsg, size_t errmsg_size);
+
+// Copies the value STORE_NODE into `name`. Returns false if there is none, or it cannot be read.
+// Takes no lock and writes nothing, so another process may have the file open.
+bool store_peek_owner(const char *file, char *name, size_t name_size);
 
 #endif

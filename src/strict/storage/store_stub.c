@@ -163,3 +163,12 @@ bool store_check(const char *file, char *errmsg, size_t errmsg_size)
 {
     return store_open(NULL, NULL, file, NULL, NULL, errmsg, errmsg_size) == 0;
 }
+
+// NOLINTNEXTLINE(readability-non-const-parameter): the real function writes `name`
+bool store_peek_owner(const char *file, char *name, size_t name_size)
+{
+    (void)file;
+    (void)name;
+    (void)name_size;
+    return false;
+}
