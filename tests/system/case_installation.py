@@ -67,6 +67,20 @@ def closed_configuration_allows_a_trial(world: World) -> None:
     check("the file is ignored" in said, said)
 
 
+@case(seconds=1)
+def closed_directory_is_not_taken_for_empty(world: World) -> None:
+    """A user who cannot enter /etc/actord is told so, unless the file plays no part."""
+    world.dir.chmod(0o755)
+    command = shlex.join([*AS_NOBODY, copy_program(ACTORD, world.dir / "actord"), "-g", "g", "--check"])
+    closed = f"{OLD_FILES}chmod 750 .; cd /; "
+    said = on_host(world, f"{closed}if {command}; then exit 1; fi").stderr
+    check("actord.conf: Permission denied" in said, said)
+    said = on_host(world, f"{closed}{command} -t local:").stderr
+    check(said.count("the file is ignored") == 1, said)
+    said = on_host(world, f"{closed}{command} -t mqtt://127.0.0.1:1 -- true; {command} --version").stderr
+    check("actord.conf" not in said, said)
+
+
 @case(seconds=3)
 def upgrade_keeps_refused_agent(world: World) -> None:
     """The package checks each agent with its own words, variables and user, and restarts only those that pass."""

@@ -12,6 +12,7 @@
 #include "asyncactor/transport.h"
 #include "asyncactor/voting.h"
 
+#include <errno.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -166,22 +167,34 @@ static void keep_turns_only_groups_quiet(struct settings *settings)
 }
 
 // The system's file is closed to other users, whose agents still start if they name a transport.
-static bool uses_default_file(struct raw_values *raw_values)
+// In a closed directory, the file may exist.
+static bool uses_default_file(struct raw_values *raw_values, struct diagnostics *errors)
 {
-    if (raw_values->command != NULL || access(SETTINGS_FILE, F_OK) != 0) {
+    if (raw_values->command != NULL) {
         return false;
     }
-    if (access(SETTINGS_FILE, R_OK) != 0 && raw_values_text(raw_values, "transport") != NULL) {
+    if (access(SETTINGS_FILE, R_OK) == 0) {
+        return true;
+    }
+    if (errno == ENOENT || errno == ENOTDIR) {
+        return false;
+    }
+
+    if (raw_values_text(raw_values, "transport") != NULL) {
         diagnostics_add(&raw_values->warnings, SETTINGS_FILE,
                         "this user cannot read it -> the file is ignored (-c names another one)");
-        return false;
+    } else {
+        diagnostics_add(errors, "configuration",
+                        "cannot read " SETTINGS_FILE ": %s; run as root or in the group actord, or "
+                        "name a file with -c or a transport with -t (local: for this host only)",
+                        strerror(errno));
     }
-    return true;
+    return false;
 }
 
 // Returns the last file named on the command line, else the default file if that exists, else NULL.
 // A job does not use the default file, which has the ports, hooks and name of the system's agent.
-static const char *find_file(struct raw_values *raw_values)
+static const char *find_file(struct raw_values *raw_values, struct diagnostics *errors)
 {
     const char *path = NULL;
     for (int i = 0; i < raw_values->count; i++) {
@@ -189,7 +202,7 @@ static const char *find_file(struct raw_values *raw_values)
             path = raw_values->all[i].text;
         }
     }
-    return path == NULL && uses_default_file(raw_values) ? SETTINGS_FILE : path;
+    return path == NULL && uses_default_file(raw_values, errors) ? SETTINGS_FILE : path;
 }
 
 // Uses the password, certificate and key files that systemd provides (LoadCredential=) as defaults
@@ -236,7 +249,7 @@ bool settings_read(struct settings *settings, int argc, char **argv,
     }
     command_line_parse(settings->raw_values, argc, argv, diagnostics);
     find_credentials(settings->raw_values);
-    const char *path = find_file(settings->raw_values);
+    const char *path = find_file(settings->raw_values, diagnostics);
     const char *prints = raw_values_text(settings->raw_values, "print-services");
     settings->prints_services = prints != NULL && strcmp(prints, "true") == 0;
     settings->raw_values->is_for_services = settings->prints_services;
