@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: MIT
 """The runner's deadlines, its patience with the agent, locks, and the guards for cron."""
 
+import contextlib
 import dataclasses
 import os
 import pathlib
+import select
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 
@@ -316,6 +319,37 @@ def runner_skips_a_cron_job_that_still_runs(world: World) -> None:
     first.wait(deadline(2))
     background(world, *words, env=variables)
     witness.await_start(4)
+
+
+@case(seconds=5, timing=STEADY)
+def runner_tends_its_claim_or_warns(world: World) -> None:
+    """`run --no-wait` empties its socket's backlog. If that socket is held and full, it runs with a warning."""
+    node, witness = start_agent(world, "a"), Witness(world)
+    world.await_event("steady", 10)
+    words = ["-s", node.socket, "run", "--no-wait", "--grace", "0", *witness.command]
+    first = background(world, *words)
+    witness.await_start()
+    own = {os.readlink(path) for path in pathlib.Path(f"/proc/{first.pid}/fd").iterdir()}
+    rows = [line.split() for line in pathlib.Path("/proc/net/unix").read_text().splitlines()]
+    (name,) = (row[7] for row in rows if f"socket:[{row[6]}]" in own and row[-1].startswith("@actorctl-run"))
+    address = name.replace("@", "\0")
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(socket.socket(socket.AF_UNIX)) for _ in range(100)]
+        for client in clients:
+            client.connect(address)
+        world.wait("an empty backlog", 3, lambda: select.select(clients[-1:], [], [], 0)[0])
+    first.terminate()
+    first.wait(deadline(2))
+
+    with socket.socket(socket.AF_UNIX) as holder, socket.socket(socket.AF_UNIX) as client:
+        holder.bind(address)
+        holder.listen(0)
+        client.connect(address)
+        second = background(world, *words, stderr=subprocess.PIPE, text=True)
+        witness.await_start(2)
+    second.terminate()
+    errors = second.communicate(timeout=deadline(2))[1]
+    check("accepts no more connections" in errors, errors)
 
 
 @case(seconds=3, timing=STEADY)

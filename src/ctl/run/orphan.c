@@ -3,6 +3,7 @@
 
 #include "base/util/hash.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -42,19 +43,27 @@ static int listen_at(const struct sockaddr_un *address)
     return fd;
 }
 
-// Returns the connection, or -1. Any user can take an abstract name, so only the same one counts.
+// Returns the connection, or a negative errno. Any user can take an abstract name, so a listener of
+// another user yields -EPERM.
 static int connect_to(const struct sockaddr_un *address, pid_t *listener)
 {
     struct ucred peer = {0};
     socklen_t len = sizeof peer;
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
-        return -1;
+        return -errno;
     }
+
+    int error = 0;
     if (connect(fd, (const struct sockaddr *)address, sizeof *address) != 0 ||
-        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0 || peer.uid != geteuid()) {
+        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0) {
+        error = errno;
+    } else if (peer.uid != geteuid()) {
+        error = EPERM;
+    }
+    if (error != 0) {
         close(fd);
-        return -1;
+        return -error;
     }
     *listener = peer.pid;
     return fd;
@@ -97,15 +106,34 @@ static uint32_t hash_surroundings(void)
     return (uint32_t)sum;
 }
 
+static void warn_of_unclaimed_run(const struct sockaddr_un *address, int error)
+{
+    const char *cause = strerror(error);
+    if (error == EPERM) {
+        cause = "another user holds it";
+    } else if (error == EAGAIN) {
+        cause = "its holder accepts no more connections";
+    }
+    fprintf(stderr,
+            "actorctl: cannot claim the socket @%s: %s; the command may overlap with another run; "
+            "`ss -xap` shows the holder\n",
+            address->sun_path + 1, cause);
+}
+
 bool orphan_claim_run(int *claim)
 {
     enum { ATTEMPTS = 3, PAUSE_MS = 10 }; // the other run may be about to listen, or just ending
     char purpose[16];
     snprintf(purpose, sizeof purpose, "run%08" PRIx32, hash_surroundings());
     const struct sockaddr_un address = address_of_command_line(purpose);
-    for (int i = 0; i < ATTEMPTS && (*claim = listen_at(&address)) < 0; i++) {
+    int fd = -1;
+    for (int i = 0; i < ATTEMPTS; i++) {
+        *claim = listen_at(&address);
+        if (*claim >= 0) {
+            return true;
+        }
         pid_t runner = 0;
-        int fd = connect_to(&address, &runner);
+        fd = connect_to(&address, &runner);
         if (fd >= 0) {
             fprintf(stderr,
                     "actorctl: the command is skipped, because it still runs under process %d\n",
@@ -115,13 +143,20 @@ bool orphan_claim_run(int *claim)
         }
         poll(NULL, 0, PAUSE_MS);
     }
+
+    // The run goes on, because otherwise any user could block the job.
+    warn_of_unclaimed_run(&address, -fd);
     return true;
 }
 
 void orphan_tend_claim(int claim)
 {
-    int fd = claim >= 0 ? accept4(claim, NULL, NULL, SOCK_CLOEXEC) : -1;
-    if (fd >= 0) {
+    enum { ACCEPTS_AT_ONCE = 256 }; // a flood must not delay the command's stop
+    for (int i = 0; claim >= 0 && i < ACCEPTS_AT_ONCE; i++) {
+        int fd = accept4(claim, NULL, NULL, SOCK_CLOEXEC);
+        if (fd < 0) {
+            return;
+        }
         close(fd);
     }
 }

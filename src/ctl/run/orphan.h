@@ -14,7 +14,8 @@ void orphan_announce(void);
 void orphan_await(void);
 
 // Returns false, with a message, while a run with the same user, words, directory and environment
-// lasts. Otherwise `claim` receives a descriptor that marks this run while it is open, or -1.
+// lasts. Otherwise `claim` receives a descriptor that marks this run while it is open, or -1 with
+// a warning.
 bool orphan_claim_run(int *claim);
 
 // Call now and then, so that the connections of skipped runs do not fill the claim's backlog.
