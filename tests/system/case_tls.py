@@ -108,9 +108,10 @@ def password_is_hidden(world: World) -> None:
 
 @case(seconds=1)
 def webhook_path_is_hidden(world: World) -> None:
-    """The command line shows neither the path nor the query of a web address, but all words of the command."""
+    """The command line shows no password, path or query of a web address, but all words of the command."""
     url = "http://127.0.0.1:1"
     hooks = [f"--on=alert={url}/a@secret", "--on", f"alert={url}?secret", "--on", f"alert=: mqtt://h {url}/secret"]
+    hooks += ["--on", "alert=: http://me:secret/word@127.0.0.1:1/secret"]
     command = ["sh", "-c", "exec sleep 600", "https://me:word@host/path"]
     node = world.node("a", *hooks, "--", *command, url="mqtt://127.0.0.1:1")
     world.wait("start", 5, lambda: node.log)

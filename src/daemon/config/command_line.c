@@ -154,9 +154,10 @@ static void hide_password(char *word)
 void command_line_hide_secrets(int argc, char **argv)
 {
     for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
+        // A password may contain a slash and a path an @, so each is found in the whole word.
         char *path = find_web_path(argv[i]);
-        memset(path, '*', strlen(path));
         hide_password(argv[i]);
+        memset(path, '*', strlen(path));
     }
 }
 
