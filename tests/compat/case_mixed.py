@@ -3,6 +3,7 @@
 cases exist only with MIXED=yes."""
 
 import os
+import signal
 from functools import partial
 
 import api
@@ -214,7 +215,8 @@ def mixed_switch_to_hold(world: World) -> None:
         for name in "ab":
             await_pair()
             lines[name].terminate()
-            lines[name].expect(0, 15)
+            # This build's line ends by the signal, because its command does not exit with 0.
+            lines[name].expect(0 if settings[name][1] is old else -signal.SIGTERM, 15)
             settings[name] = setting
             start(name)
             for _ in "ab":

@@ -63,7 +63,8 @@ static const struct watches *all_watches(void)
 {
     static const char *const sections[] = {
         "s/+", "r/+/#", "auto", "{\"topic\": \"t/+\", \"every\": 2, \"wills\": false}",
-        "{\"topic\": \"o/+/+\", \"offline\": \"a b\", \"online\": \"*\", \"tag\": \"k={2}{1}\"}"};
+        ("{\"topic\": \"o/+/+\", \"name\": \"{1}\", \"offline\": \"a b\", \"online\": \"*\", "
+         "\"tag\": \"k={2}{1}\"}")};
     static struct watches watches;
     if (watches.count == 0) {
         for (size_t i = 0; i < sizeof sections / sizeof *sections; i++) {
