@@ -6,8 +6,8 @@
 #include "checkpoint_field.h"
 #include "checkpoint_stream.h"
 #include "core/base/engine_state.h"
-#include "core/lease/silence.h"
 #include "core/membership/ranks.h"
+#include "core/membership/silence.h"
 #include "core/shards/shard_data.h"
 
 #include <string.h>

@@ -7,9 +7,9 @@
 #include "core/lease/lease_waits.h"
 #include "core/lease/standby.h"
 #include "core/lease/steady.h"
-#include "core/lease/voter.h"
 #include "core/membership/doubt.h"
 #include "core/membership/node_cache.h"
+#include "core/voting/voter.h"
 
 // --- Roles, times and members --------------------------------------------------------------------
 

@@ -27,16 +27,16 @@
 //            nodes now wait for b, so b claims and leads without waiting a gap.
 #include "lease.h"
 
-#include "ballots.h"
 #include "base/util/lease_times.h"
 #include "candidates.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
+#include "core/voting/ballots.h"
+#include "core/voting/promise.h"
 #include "deputy.h"
 #include "epoch.h"
 #include "lease_waits.h"
-#include "promise.h"
 #include "renewal.h"
 #include "support.h"
 

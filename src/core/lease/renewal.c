@@ -17,18 +17,18 @@
 // Under voting, the votes decide which renewals count (ballots.c).
 #include "renewal.h"
 
-#include "ballots.h"
 #include "base/util/lease_times.h"
 #include "candidates.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
+#include "core/membership/liveness.h"
+#include "core/membership/silence.h"
+#include "core/voting/ballots.h"
+#include "core/voting/promise.h"
 #include "deputy.h"
 #include "epoch.h"
 #include "lease_waits.h"
-#include "liveness.h"
-#include "promise.h"
-#include "silence.h"
 #include "support.h"
 
 static const struct renewal no_renewal = {.sent_ns = NEVER, .deputy = NODE_ABSENT};

@@ -26,15 +26,15 @@
 #include "core/base/vers.h"
 #include "core/membership/failure_detector.h"
 #include "core/membership/index.h"
+#include "core/membership/liveness.h"
 #include "core/membership/node_cache.h"
+#include "core/membership/silence.h"
+#include "core/voting/voter.h"
 #include "epoch.h"
 #include "lease.h"
 #include "lease_waits.h"
-#include "liveness.h"
 #include "renewal.h"
-#include "silence.h"
 #include "standby.h"
-#include "voter.h"
 
 void steady_init(struct engine *e)
 {

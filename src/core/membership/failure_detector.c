@@ -11,7 +11,7 @@
 //   10.4 s   A beacon of b arrives. It may have been sent before the report, so b stays gone.
 //   12.0 s   Another message of b arrives. The report was wrong, and b joins again.
 //
-// A process is identified by its random nonce, here called its "incarnation". lease/silence.c and
+// A process is identified by its random nonce, here called its "incarnation". silence.c and
 // doubt.c ask most silent members before they leave.
 #include "failure_detector.h"
 

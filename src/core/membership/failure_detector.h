@@ -15,7 +15,7 @@
 //   can_respond   it has sent a lease message, and so responds if it is asked whether it is alive
 //
 // Most silent members are asked before they leave. One that can respond becomes a "suspect", and
-// lease/silence.c asks it. One with a presence record is "in doubt", and doubt.c asks it. The
+// silence.c asks it. One with a presence record is "in doubt", and doubt.c asks it. The
 // functions for a silent node differ in their effect:
 //
 //   function       the node                                    gone   its turns

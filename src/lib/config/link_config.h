@@ -7,7 +7,7 @@
 #include "asyncactor/transport.h"
 #include "core/base/name.h"
 #include "core/base/params.h"
-#include "core/lease/silence_times.h"
+#include "core/membership/silence_times.h"
 #include "error.h"
 #include "lib/bond/rules/bond_rules.h"
 #include "link_url.h"

@@ -3,7 +3,7 @@
 #include "peers.h"
 #include "asyncactor/client.h"
 #include "core/base/message.h"
-#include "core/lease/silence_times.h"
+#include "core/membership/silence_times.h"
 
 #include <errno.h>
 #include <jansson.h>

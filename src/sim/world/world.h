@@ -6,7 +6,7 @@
 #define SIM_WORLD_WORLD_H
 
 #include "core/engine.h"
-#include "core/lease/silence_times.h"
+#include "core/membership/silence_times.h"
 #include "prng.h"
 
 // Message latency, drawn independently for each receiver.

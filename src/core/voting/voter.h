@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The duties of a node under voting: it votes for other nodes, and watches how many of them vote
 // (rules U2, U6). All functions do nothing if voting is off.
-#ifndef CORE_LEASE_VOTER_H
-#define CORE_LEASE_VOTER_H
+#ifndef CORE_VOTING_VOTER_H
+#define CORE_VOTING_VOTER_H
 
 #include "core/base/engine_state.h"
 

@@ -2,8 +2,8 @@
 // Detects dead members on a transport without presence notifications (rule H5). Each member
 // promises the time of its next lease message. One that is overdue is asked to respond, and expires
 // if it does not.
-#ifndef CORE_LEASE_LIVENESS_H
-#define CORE_LEASE_LIVENESS_H
+#ifndef CORE_MEMBERSHIP_LIVENESS_H
+#define CORE_MEMBERSHIP_LIVENESS_H
 
 #include "core/base/engine_state.h"
 

@@ -4,8 +4,8 @@
 #include "silence.h"
 
 #include "core/base/predicates.h"
-#include "core/membership/doubt.h"
-#include "core/membership/failure_detector.h"
+#include "doubt.h"
+#include "failure_detector.h"
 #include "liveness.h"
 #include "silence_times.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Decides when to open, use and close the connection to the witness (rules U4, U5, U7).
-#ifndef CORE_LEASE_WITNESS_H
-#define CORE_LEASE_WITNESS_H
+#ifndef CORE_VOTING_WITNESS_H
+#define CORE_VOTING_WITNESS_H
 
 #include "core/base/engine_state.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The times of rule H6 that follow from the settings alone: the default of `ask-after` for each
 // kind of link, and how soon a dead member leaves.
-#ifndef CORE_LEASE_SILENCE_TIMES_H
-#define CORE_LEASE_SILENCE_TIMES_H
+#ifndef CORE_MEMBERSHIP_SILENCE_TIMES_H
+#define CORE_MEMBERSHIP_SILENCE_TIMES_H
 
 #include "core/engine.h"
 

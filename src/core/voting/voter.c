@@ -4,14 +4,14 @@
 #include "voter.h"
 
 #include "ballots.h"
-#include "candidates.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
+#include "core/lease/candidates.h"
+#include "core/lease/renewal.h"
 #include "promise.h"
 #include "proof.h"
-#include "renewal.h"
 #include "witness.h"
 
 void voter_begin_step(struct engine *e)

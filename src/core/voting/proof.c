@@ -6,7 +6,7 @@
 
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
-#include "renewal.h"
+#include "core/lease/renewal.h"
 #include "witness.h"
 
 // A test makes the deputy's connection too young for a claim (rule U4), so tests are rare.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Asks a silent member before it leaves (rule H6). A question is the key `ask` of a lease message.
 // Every node counts the questions that it receives, so one asker is enough for a group.
-#ifndef CORE_LEASE_SILENCE_H
-#define CORE_LEASE_SILENCE_H
+#ifndef CORE_MEMBERSHIP_SILENCE_H
+#define CORE_MEMBERSHIP_SILENCE_H
 
 #include "core/base/engine_state.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The take-over test (rule U7): the leader takes the witness from its deputy, and the deputy takes
 // it back. Call only if uses_witness().
-#ifndef CORE_LEASE_PROOF_H
-#define CORE_LEASE_PROOF_H
+#ifndef CORE_VOTING_PROOF_H
+#define CORE_VOTING_PROOF_H
 
 #include "core/base/engine_state.h"
 

@@ -5,7 +5,7 @@
 
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
-#include "core/membership/failure_detector.h"
+#include "failure_detector.h"
 
 enum {
     // An overdue member expires after this many rounds of a quarter gap. That covers one gap for a

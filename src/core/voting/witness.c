@@ -5,11 +5,11 @@
 #include "witness.h"
 
 #include "ballots.h"
-#include "candidates.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
-#include "lease_waits.h"
+#include "core/lease/candidates.h"
+#include "core/lease/lease_waits.h"
 
 #define FAILURE_NS (8 * VOTING_HOLD_NS) // longer than the pause between two tests
 #define REQUEST_NS (VOTING_HOLD_NS / 2) // a broker that hangs shows after this time and a lease
