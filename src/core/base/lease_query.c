@@ -45,7 +45,7 @@ bool lease_refers_to(const struct engine *e, node_id id)
 
 int64_t lease_until_ns(const struct engine *e)
 {
-    bool needs_acks = e->config.keepalive_ns > 0 && !is_voting(e);
+    bool needs_acks = has_server(e) && !is_voting(e);
     int64_t keepalive_end_ns = needs_acks ? e->own_turn.acked_ns + e->config.keepalive_ns : NEVER;
     return earlier(e->lease.counted.end_ns, keepalive_end_ns);
 }
@@ -63,7 +63,7 @@ int64_t lease_length_ns(const struct engine *e)
 
 bool leases_through_broker(const struct engine *e)
 {
-    return e->config.keepalive_ns > 0 && !e->config.misses_crashes && !is_voting(e);
+    return has_server(e) && !e->config.misses_crashes && !is_voting(e);
 }
 
 // --- Voting --------------------------------------------------------------------------------------

@@ -78,9 +78,14 @@ bool turn_is_pending(const struct engine *e)
     return e->own_turn.state == OWN_TURN_PENDING || e->own_turn.state == OWN_TURN_RENEWING;
 }
 
+bool has_server(const struct engine *e)
+{
+    return e->config.keepalive_ns > 0;
+}
+
 bool link_ack_is_outstanding(const struct engine *e)
 {
-    return e->config.keepalive_ns > 0 && e->own_turn.acked_ns < e->own_turn.sent_ns;
+    return has_server(e) && e->own_turn.acked_ns < e->own_turn.sent_ns;
 }
 
 bool link_is_slow(const struct engine *e)
@@ -91,7 +96,7 @@ bool link_is_slow(const struct engine *e)
 
 bool ack_is_stale(const struct engine *e)
 {
-    return e->config.keepalive_ns > 0 && e->now_ns - e->own_turn.acked_ns >= e->config.keepalive_ns;
+    return has_server(e) && e->now_ns - e->own_turn.acked_ns >= e->config.keepalive_ns;
 }
 
 int64_t beacon_period_ns(const struct engine *e)

@@ -42,6 +42,10 @@ bool holds_turn(const struct engine *e);
 // for competing beacons (rule W2).
 bool turn_is_pending(const struct engine *e);
 
+// Whether packets go through a server that acknowledges them: a broker, or a Serf agent. Only such
+// a transport has a keepalive (rule J3).
+bool has_server(const struct engine *e);
+
 // Whether the transport has yet to acknowledge the last packet sent (rule J6).
 bool link_ack_is_outstanding(const struct engine *e);
 

@@ -57,8 +57,7 @@ static bool should_know_this_node(const struct engine *e, const struct node *sen
         return false;
     }
     // Where packets are acknowledged, a `vers` without an acknowledgement may be lost (J3).
-    bool has_acks = e->config.keepalive_ns > 0;
-    return !has_acks || e->own_turn.acked_ns >= vers_ns;
+    return !has_server(e) || e->own_turn.acked_ns >= vers_ns;
 }
 
 bool one_way_is_proven(const struct engine *e, const struct node *sender)

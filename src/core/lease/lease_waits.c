@@ -145,7 +145,9 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
     struct lease_waits *waits = &e->lease_waits;
     bool is_same = sender == waits->leader && heartbeat->nonce == waits->leader_nonce;
     if (!is_same && heartbeat->epoch < waits->leader_epoch && lease_waits_leader(e) != NULL) {
-        return false; // the sender has lost to another leader and is about to step down (rule L4)
+        // Of two leaders, the one with the lower epoch yields, or stays under a new epoch if it has
+        // more support (rule L4). Until then, this node follows the higher epoch.
+        return false;
     }
     bool is_new = !is_same || heartbeat->epoch != waits->leader_epoch;
 
@@ -377,7 +379,7 @@ int64_t lease_waits_timeout_ns(const struct engine *e)
 static bool link_has_worked(const struct engine *e, int64_t since_ns)
 {
     int64_t worked_ns = later(e->own_turn.acked_ns, e->index.heard_ns);
-    return e->config.keepalive_ns == 0 || worked_ns > since_ns + e->params.gap_ns / 2;
+    return !has_server(e) || worked_ns > since_ns + e->params.gap_ns / 2;
 }
 
 // Whether the leader has probably failed, now that the wait for it has run out.

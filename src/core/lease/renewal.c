@@ -277,7 +277,7 @@ static void send_heartbeat(struct engine *e, struct effects *fx)
 static bool has_left_host(const struct engine *e, const struct renewal *renewal)
 {
     // A server's acknowledgement covers all earlier packets (rule J3).
-    if (e->config.keepalive_ns > 0) {
+    if (has_server(e)) {
         return e->own_turn.acked_ns >= renewal->sent_ns;
     }
     // Without a server, the transport may report each packet that the kernel has accepted, and that
@@ -458,7 +458,7 @@ static int64_t paced_ns(const struct engine *e, int64_t due_ns)
 {
     const struct renewal *last = &e->lease.newest;
     // Without a server there is no such queue, and voting does not use acknowledgements (rule U1).
-    if (e->config.keepalive_ns == 0 || is_voting(e)) {
+    if (!has_server(e) || is_voting(e)) {
         return due_ns;
     }
     if (last->sent_ns == NEVER || has_left_host(e, last)) {

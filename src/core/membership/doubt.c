@@ -346,7 +346,7 @@ static bool needs_question(const struct node *node)
 // Whether this node has read every message that the broker had for it at `at_ns`.
 static bool has_read_until(const struct engine *e, int64_t at_ns)
 {
-    return e->config.keepalive_ns == 0 || e->own_turn.acked_ns >= at_ns;
+    return !has_server(e) || e->own_turn.acked_ns >= at_ns;
 }
 
 static void ask(struct engine *e, struct effects *fx)

@@ -226,15 +226,14 @@ void index_view_due(struct engine *e, struct effects *fx)
 static bool awaits_backlog(const struct engine *e)
 {
     int64_t silence_end_ns = e->index.stale_until_ns - e->params.gap_ns;
-    return e->config.has_roster && e->config.keepalive_ns > 0 &&
-           e->own_turn.acked_ns < silence_end_ns;
+    return e->config.has_roster && has_server(e) && e->own_turn.acked_ns < silence_end_ns;
 }
 
 // Records that a message has arrived. If it ends a long silence, the following messages are treated
 // as possibly outdated: a stalled connection or an undetected suspend may have delayed them.
 void index_note_traffic(struct engine *e, struct effects *fx)
 {
-    int64_t alive_ns = e->config.keepalive_ns > 0 ? e->own_turn.acked_ns : e->beacons.last.at_ns;
+    int64_t alive_ns = has_server(e) ? e->own_turn.acked_ns : e->beacons.last.at_ns;
     if (e->now_ns - alive_ns > index_lifetime_ns(e) &&
         e->now_ns - e->index.heard_ns > index_lifetime_ns(e)) {
         e->index.stale_until_ns = e->now_ns + e->params.gap_ns;

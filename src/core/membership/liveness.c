@@ -56,7 +56,7 @@ static bool makes_promises(const struct engine *e)
     if (e->config.misses_crashes) {
         return may_send(e) && e->config.keepalive_ns <= GOSSIP_KEEPALIVE_MAX_NS;
     }
-    bool may_begin = !e->config.preference.never && e->config.keepalive_ns == 0;
+    bool may_begin = !e->config.preference.never && !has_server(e);
     bool is_needed = may_begin || nodes_get(&e->nodes, SELF)->rank > 0 || e->liveness.is_volunteer;
     return e->config.lacks_presence && is_needed && may_send(e) &&
            lease_length_ns(e) < params_lease_ns(&e->params, 0);

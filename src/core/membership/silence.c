@@ -176,7 +176,7 @@ static bool has_heartbeats(const struct engine *e)
 // dies at once. A broker may be busy with a mass start (invariant I18).
 static bool shows_ability_at_once(const struct engine *e)
 {
-    return e->config.lacks_presence && e->config.keepalive_ns == 0;
+    return e->config.lacks_presence && !has_server(e);
 }
 
 // Rule H6: a node shows that it can respond after each `init`, including its own, and when it

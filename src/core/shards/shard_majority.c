@@ -11,7 +11,7 @@
 // A broker's acknowledgements already stop a node that is cut off (rule N3).
 static bool needs_majority(const struct engine *e)
 {
-    return is_voting(e) && e->config.keepalive_ns == 0;
+    return is_voting(e) && !has_server(e);
 }
 
 int64_t shard_majority_until_ns(const struct engine *e)

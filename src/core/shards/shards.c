@@ -128,8 +128,7 @@ static void count_messages(const struct engine *e, int64_t sent_ns)
         listen_again(e); // the connection was stalled, and wants from that time prove nothing
     }
     s->pending_count -= counted;
-    s->ack_request_ns =
-        s->pending_count > 0 && e->config.keepalive_ns > 0 ? e->now_ns + s->gap_ns / 8 : NEVER;
+    s->ack_request_ns = s->pending_count > 0 && has_server(e) ? e->now_ns + s->gap_ns / 8 : NEVER;
     memmove(s->pending_ns, s->pending_ns + counted, s->pending_count * sizeof *s->pending_ns);
     s->until_ns = later(s->until_ns, s->counted_ns + term_ns(s));
     FOR_EACH_SHARD (shard, &s->owns) {
@@ -197,7 +196,7 @@ static void send_state(const struct engine *e, struct effects *fx)
     s->pending_count -= s->pending_count == SHARD_PENDING_MAX;
     s->pending_ns[s->pending_count++] = s->sent_ns = e->now_ns;
     s->is_urgent = s->has_news = false;
-    if (e->config.keepalive_ns > 0) {
+    if (has_server(e)) {
         s->ack_request_ns = earlier(s->ack_request_ns, e->now_ns + ack_delay_ns);
     }
 }
@@ -406,7 +405,7 @@ static void handle(const struct engine *e, const struct input *input, struct eff
         on_message(e, input->message, fx);
     } else if (type == INPUT_MESSAGE && input->message->type == MESSAGE_INIT) {
         expect_newcomer(e, input->message->node);
-    } else if (type == INPUT_SHARDS_SENT || (type == INPUT_ACK && e->config.keepalive_ns > 0)) {
+    } else if (type == INPUT_SHARDS_SENT || (type == INPUT_ACK && has_server(e))) {
         count_messages(e, input->sent_ns);
     } else if (type == INPUT_SHARDS_MISSED) {
         listen_again(e);
