@@ -63,8 +63,22 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     bool is_unsteady = event->type == ACTOR_EVENT_UNSTEADY;
     group->actor = actor;
     group->is_steady = event->type == ACTOR_EVENT_STEADY || (group->is_steady && !is_unsteady);
-    if (event->type == ACTOR_EVENT_STOPPING) {
+    struct departure_effects rule = {0};
+    if (event->type == ACTOR_EVENT_STEADY || is_unsteady) {
+        rule = agent_group_shadow(group, is_unsteady ? DEPARTURE_UNSTEADY : DEPARTURE_STEADY,
+                                  (struct departure_facts){0});
+    } else if (event->type == ACTOR_EVENT_STOPPING) {
         group->is_stopping = event->until_ns != 0;
+        rule = agent_group_shadow(group,
+                                  event->until_ns != 0 ? DEPARTURE_RETAINED : DEPARTURE_RELEASED,
+                                  (struct departure_facts){0});
+    }
+    // Disabling a node twice has no effect.
+    bool is_disabled = (group->disable_reasons & DISABLED_BY_DEPARTURE) != 0;
+    bool ends_role = is_unsteady || (event->type == ACTOR_EVENT_UNTAG && !is_disabled);
+    struct departure_effects old = {.disables =
+                                        ends_role && group->is_departing && !group->is_steady};
+    if (event->type == ACTOR_EVENT_STOPPING) {
         // A runner must also learn if a disconnection has ended the lease (rule L9).
         if (group->is_stopping || !actor_link_is_up(group->agent->link)) {
             CALL_MODULES(group->agent, retained, group, event->until_ns);
@@ -76,7 +90,9 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     }
     if (group->retains_lease && (is_unsteady || event->type == ACTOR_EVENT_STOPPING)) {
         group->agent->await_stop(group->agent);
+        old.wakes_now = true;
     }
+    agent_group_compare(group, "event", rule, old);
 }
 
 static void on_final_leave(void *context, struct actor *actor, const struct actor_event *event)
@@ -228,6 +244,10 @@ void groups_leave(struct agent_group *group)
 bool groups_set_drained(struct agent_group *group, bool drained)
 {
     group->wants_drain = drained && agent_group_must_stop_first(group);
+    agent_group_compare(group, "drain",
+                        agent_group_shadow(group, drained ? DEPARTURE_DRAIN : DEPARTURE_STAY,
+                                           (struct departure_facts){0}),
+                        (struct departure_effects){.leaves = drained && !group->wants_drain});
     if (drained == group->drained || group->wants_drain) {
         return true;
     }
@@ -252,9 +272,17 @@ bool groups_release_stopped(struct agent *agent)
     bool is_waiting = false;
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
-        if (group->is_stopping && !modules_are_stopping(group)) {
+        bool work_runs = group->is_stopping && modules_are_stopping(group);
+        struct departure_effects rule = agent_group_shadow(
+            group, DEPARTURE_WAKE, (struct departure_facts){.work_runs = work_runs});
+        struct departure_effects old = {0};
+        if (group->is_stopping && !work_runs) {
             actor_release_lease(group->actor);
+            old.releases = true;
         }
+        old.wakes_soon = group->is_stopping;
+        rule.wakes_soon &= group->departure.is_stopping; // the release may take effect at once
+        agent_group_compare(group, "wake", rule, old);
         is_waiting |= group->is_stopping;
         if (group->wants_drain) {
             groups_set_drained(group, true);

@@ -5,6 +5,7 @@
 #define DAEMON_AGENT_MODULE_H
 
 #include "daemon/config/settings.h"
+#include "daemon/rules/departure.h"
 #include "group_state.h"
 
 // The agent's exit status.
@@ -40,6 +41,7 @@ struct agent_group {
     struct group_register *names; // register/register_query.h; NULL while not joined
     struct journal *journal;      // journal/journal.h; NULL whenever `names` is
     struct group_state state;     // all zero while not joined
+    struct departure departure;   // only compared with the flags below
     // When this node stops being the steady leader, it keeps the lease until its service has
     // stopped, so that the next leader cannot start the service too early (rule L7).
     bool retains_lease;  // enables this; set by `actorctl run` or by a hook for lost leadership

@@ -272,7 +272,7 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
         return;
     }
     if (hooks_stop_time_ns(group->settings) > 0) {
-        agent_group_retain_lease(group);
+        agent_group_retain_lease(group, DEPARTURE_HOOKS);
     }
     group_hooks->owner = hooks;
     uv_timer_init(hooks->loop, &group_hooks->end);
@@ -325,7 +325,7 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
     *has_memory &=
         replace_hooks(group_hooks, group->settings) && hook_feed_configure(group_hooks->feed);
     if (hooks_stop_time_ns(group_hooks->settings) > 0) {
-        agent_group_retain_lease(group);
+        agent_group_retain_lease(group, DEPARTURE_HOOKS);
     } else {
         agent_group_end_retention(group);
     }

@@ -589,7 +589,7 @@ bool runners_add(struct agent_group *group, const struct runner_entry *runner)
         service_state_add_runner(&state_of(group)->service);
     }
     group->has_had_runner = true;
-    agent_group_retain_lease(group);
+    agent_group_retain_lease(group, DEPARTURE_RUNNER);
     runners_set_obstacle(group, NULL);
     return true;
 }
@@ -756,7 +756,7 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     load_failure(state, group, has_memory);
     if (runner_table_next(&runners->table, group->settings->name, -1) >= 0) {
         group->has_had_runner = true;
-        agent_group_retain_lease(group);
+        agent_group_retain_lease(group, DEPARTURE_RUNNER);
     }
     runners_reconsider(group); // preemption may have to wait
 }
