@@ -44,9 +44,6 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
 static void dispatch_role_end(struct agent_group *group, const struct actor_event *event)
 {
     struct actor_event copy = *event;
-    if (group->is_departing && !group->is_steady) {
-        agent_group_set_disabled(group, DISABLED_BY_DEPARTURE, true);
-    }
     if ((group->disable_reasons & DISABLED_BY_DEPARTURE) != 0 &&
         (strcmp(event->reason, "handover") == 0 || strcmp(event->reason, "disabled") == 0)) {
         copy.reason = "stop";
@@ -60,39 +57,31 @@ static void dispatch_role_end(struct agent_group *group, const struct actor_even
 static void on_event(void *context, struct actor *actor, const struct actor_event *event)
 {
     struct agent_group *group = context;
-    bool is_unsteady = event->type == ACTOR_EVENT_UNSTEADY;
+    const struct departure_facts none = {0};
+    struct departure_effects effects = {0};
     group->actor = actor;
-    group->is_steady = event->type == ACTOR_EVENT_STEADY || (group->is_steady && !is_unsteady);
-    struct departure_effects rule = {0};
-    if (event->type == ACTOR_EVENT_STEADY || is_unsteady) {
-        rule = agent_group_shadow(group, is_unsteady ? DEPARTURE_UNSTEADY : DEPARTURE_STEADY,
-                                  (struct departure_facts){0});
-    } else if (event->type == ACTOR_EVENT_STOPPING) {
-        group->is_stopping = event->until_ns != 0;
-        rule = agent_group_shadow(group,
-                                  event->until_ns != 0 ? DEPARTURE_RETAINED : DEPARTURE_RELEASED,
-                                  (struct departure_facts){0});
-    }
-    // Disabling a node twice has no effect.
-    bool is_disabled = (group->disable_reasons & DISABLED_BY_DEPARTURE) != 0;
-    bool ends_role = is_unsteady || (event->type == ACTOR_EVENT_UNTAG && !is_disabled);
-    struct departure_effects old = {.disables =
-                                        ends_role && group->is_departing && !group->is_steady};
     if (event->type == ACTOR_EVENT_STOPPING) {
+        bool is_retained = event->until_ns != 0;
+        effects =
+            agent_group_step(group, is_retained ? DEPARTURE_RETAINED : DEPARTURE_RELEASED, none);
         // A runner must also learn if a disconnection has ended the lease (rule L9).
-        if (group->is_stopping || !actor_link_is_up(group->agent->link)) {
+        if (is_retained || !actor_link_is_up(group->agent->link)) {
             CALL_MODULES(group->agent, retained, group, event->until_ns);
         }
-    } else if (is_unsteady || event->type == ACTOR_EVENT_UNTAG) {
+    } else if (event->type == ACTOR_EVENT_STEADY) {
+        effects = agent_group_step(group, DEPARTURE_STEADY, none);
+        dispatch_event(group, event);
+    } else if (event->type == ACTOR_EVENT_UNSTEADY) {
+        effects = agent_group_step(group, DEPARTURE_UNSTEADY, none);
+        dispatch_role_end(group, event);
+    } else if (event->type == ACTOR_EVENT_UNTAG) {
         dispatch_role_end(group, event);
     } else {
         dispatch_event(group, event);
     }
-    if (group->retains_lease && (is_unsteady || event->type == ACTOR_EVENT_STOPPING)) {
+    if (effects.wakes_now) {
         group->agent->await_stop(group->agent);
-        old.wakes_now = true;
     }
-    agent_group_compare(group, "event", rule, old);
 }
 
 static void on_final_leave(void *context, struct actor *actor, const struct actor_event *event)
@@ -161,7 +150,7 @@ static int join_group(struct agent_group *group)
     if (error != ACTOR_OK) {
         CALL_MODULES(group->agent, part, group);
         group->state = (struct group_state){0};
-    } else if (group->retains_lease) {
+    } else if (group->departure.retains_lease) {
         actor_retain_lease(group->actor, true);
     }
     agent_group_update_idleness(group);
@@ -243,12 +232,9 @@ void groups_leave(struct agent_group *group)
 
 bool groups_set_drained(struct agent_group *group, bool drained)
 {
-    group->wants_drain = drained && agent_group_must_stop_first(group);
-    agent_group_compare(group, "drain",
-                        agent_group_shadow(group, drained ? DEPARTURE_DRAIN : DEPARTURE_STAY,
-                                           (struct departure_facts){0}),
-                        (struct departure_effects){.leaves = drained && !group->wants_drain});
-    if (drained == group->drained || group->wants_drain) {
+    const struct departure_effects effects = agent_group_step(
+        group, drained ? DEPARTURE_DRAIN : DEPARTURE_STAY, (struct departure_facts){0});
+    if (drained == group->drained || (drained && !effects.leaves)) {
         return true;
     }
     if (drained) {
@@ -272,19 +258,10 @@ bool groups_release_stopped(struct agent *agent)
     bool is_waiting = false;
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
-        bool work_runs = group->is_stopping && modules_are_stopping(group);
-        struct departure_effects rule = agent_group_shadow(
-            group, DEPARTURE_WAKE, (struct departure_facts){.work_runs = work_runs});
-        struct departure_effects old = {0};
-        if (group->is_stopping && !work_runs) {
-            actor_release_lease(group->actor);
-            old.releases = true;
-        }
-        old.wakes_soon = group->is_stopping;
-        rule.wakes_soon &= group->departure.is_stopping; // the release may take effect at once
-        agent_group_compare(group, "wake", rule, old);
-        is_waiting |= group->is_stopping;
-        if (group->wants_drain) {
+        const struct departure_facts facts = {.work_runs = modules_are_stopping(group)};
+        const struct departure_effects effects = agent_group_step(group, DEPARTURE_WAKE, facts);
+        is_waiting |= effects.wakes_soon && group->departure.is_stopping; // unless released at once
+        if (group->departure.wants_drain) {
             groups_set_drained(group, true);
         }
     }

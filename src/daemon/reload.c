@@ -201,18 +201,10 @@ static bool stop_services(const struct reload *reload)
     bool must_wait = false;
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
-        if (!must_leave(reload->current, reload->next, group->settings->name)) {
-            continue;
-        }
-        const struct departure_effects rule =
-            agent_group_shadow(group, DEPARTURE_RELOAD, (struct departure_facts){0});
-        struct departure_effects old = {.leaves = true};
-        if (agent_group_must_stop_first(group)) {
-            agent_group_set_disabled(group, DISABLED_BY_DEPARTURE, true);
+        if (must_leave(reload->current, reload->next, group->settings->name) &&
+            !agent_group_step(group, DEPARTURE_RELOAD, (struct departure_facts){0}).leaves) {
             must_wait = true;
-            old = (struct departure_effects){.disables = true};
         }
-        agent_group_compare(group, "reload", rule, old);
     }
     return must_wait;
 }

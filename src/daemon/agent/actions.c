@@ -20,7 +20,7 @@ struct action_result action_error(enum action_status status, const char *format,
 
 struct action_result action_may_end_role(const struct agent_group *group)
 {
-    if (group->is_steady && agent_group_is_paused(group)) {
+    if (group->departure.is_steady && agent_group_is_paused(group)) {
         return action_error(
             ACTION_REFUSED,
             "that would stop the paused service; run actorctl resume or stop first");

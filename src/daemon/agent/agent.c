@@ -7,13 +7,7 @@
 
 #include "asyncactor/voting.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-
-#ifndef DEPARTURE_LOG
-#define DEPARTURE_LOG "/dev/null"
-#endif
 
 struct agent_group *agent_next_group_or_drained(struct agent *agent,
                                                 const struct agent_group *group)
@@ -63,7 +57,7 @@ static bool is_barred_from_leading(const struct agent_group *group)
 
 bool agent_group_is_never_implied(const struct agent_group *group)
 {
-    return group->settings->awaits_job && !group->has_had_runner &&
+    return group->settings->awaits_job && !group->departure.has_had_runner &&
            !settings_has_job(group->agent->settings, group->settings);
 }
 
@@ -86,7 +80,7 @@ const struct health_check *agent_group_failing_check(const struct agent_group *g
 
 enum participation agent_group_participation(const struct agent_group *group)
 {
-    if (group->drained || group->wants_drain) {
+    if (group->drained || group->departure.wants_drain) {
         return PARTICIPATION_DRAINED;
     }
     return (group->disable_reasons & DISABLED_BY_OPERATOR) != 0 ? PARTICIPATION_DISABLED
@@ -142,7 +136,8 @@ bool agent_group_has_job(const struct agent_group *group)
     if (is_barred_from_leading(group)) {
         return false;
     }
-    return group->has_had_runner || settings_has_job(group->agent->settings, group->settings);
+    return group->departure.has_had_runner ||
+           settings_has_job(group->agent->settings, group->settings);
 }
 
 void agent_group_update_idleness(struct agent_group *group)
@@ -158,63 +153,30 @@ void agent_group_update_idleness(struct agent_group *group)
     }
 }
 
-struct departure_effects agent_group_shadow(struct agent_group *group, enum departure_input input,
-                                            struct departure_facts facts)
+struct departure_effects agent_group_step(struct agent_group *group, enum departure_input input,
+                                          struct departure_facts facts)
 {
+    bool has_retained = group->departure.retains_lease;
     facts.holds_shards = group->held_shards > 0;
     facts.is_strict = group->strict != NULL;
-    return departure_step(&group->departure, input, facts);
-}
-
-void agent_group_compare(const struct agent_group *group, const char *place,
-                         struct departure_effects rule, struct departure_effects old)
-{
-    const struct departure flags = {group->retains_lease, group->has_had_runner,
-                                    group->is_steady,     group->is_stopping,
-                                    group->is_departing,  group->wants_drain};
-    bool is_same_state = memcmp(&flags, &group->departure, sizeof flags) == 0;
-    bool is_same = is_same_state && memcmp(&rule, &old, sizeof rule) == 0;
-    bool is_poll = rule.wakes_soon && !rule.releases;
-    bool is_notable = !is_poll && memcmp(&rule, &(struct departure_effects){0}, sizeof rule) != 0;
-    FILE *file = !is_same || is_notable ? fopen(DEPARTURE_LOG, "ae") : NULL;
-    if (file != NULL) {
-        fprintf(file, "%s %s: state %d, effects %d%d%d%d%d\n", is_same ? "same" : "DIFFERENT",
-                place, is_same_state, rule.disables, rule.releases, rule.leaves, rule.wakes_now,
-                rule.wakes_soon);
-        fclose(file);
+    const struct departure_effects effects = departure_step(&group->departure, input, facts);
+    if (group->departure.retains_lease != has_retained && group->actor != NULL) {
+        actor_retain_lease(group->actor, group->departure.retains_lease);
     }
-    if (!is_same) {
-        abort();
+    if (effects.disables) {
+        agent_group_set_disabled(group, DISABLED_BY_DEPARTURE, true);
     }
+    if (effects.releases) {
+        actor_release_lease(group->actor);
+    }
+    return effects;
 }
 
 void agent_group_retain_lease(struct agent_group *group, enum departure_input work)
 {
-    if (!group->retains_lease && group->actor != NULL) {
-        actor_retain_lease(group->actor, true);
-    }
-    group->retains_lease = true;
-    agent_group_compare(group, "work", agent_group_shadow(group, work, (struct departure_facts){0}),
-                        (struct departure_effects){0});
+    agent_group_step(group, work, (struct departure_facts){0});
     agent_group_update_idleness(group);
     actor_link_set_urgent(group->agent->link, true);
-}
-
-void agent_group_end_retention(struct agent_group *group)
-{
-    if (group->retains_lease && !group->has_had_runner && !group->is_stopping) {
-        group->retains_lease = false;
-        actor_retain_lease(group->actor, false);
-    }
-    agent_group_compare(group, "no hooks",
-                        agent_group_shadow(group, DEPARTURE_NO_HOOKS, (struct departure_facts){0}),
-                        (struct departure_effects){0});
-}
-
-bool agent_group_must_stop_first(const struct agent_group *group)
-{
-    return group->is_stopping || group->held_shards > 0 ||
-           (group->retains_lease && group->is_steady);
 }
 
 bool agent_group_has_turn(const struct agent_group *group)

@@ -54,26 +54,16 @@ bool agent_group_only_listens(const struct agent_group *group);
 // Health checks are not considered.
 enum participation agent_group_participation(const struct agent_group *group);
 
-// From now on, when this node steps down as the steady leader, it keeps the lease until its hooks
-// and commands have stopped the service. May be called before the group is joined.
+// Steps the rule of departure, adding the facts that the group knows. The caller executes the
+// effects that leave or wake. May be called before the group is joined.
+struct departure_effects agent_group_step(struct agent_group *group, enum departure_input input,
+                                          struct departure_facts facts);
+// The same for DEPARTURE_RUNNER or DEPARTURE_HOOKS, which also give the agent a use for the role.
 void agent_group_retain_lease(struct agent_group *group, enum departure_input work);
-// Undoes that when no hook needs it any more, unless a runner or a stop in progress does.
-void agent_group_end_retention(struct agent_group *group);
 
 // Tells the library whether this agent has a use for the steady role. Call it after a join, and
 // when the settings have changed.
 void agent_group_update_idleness(struct agent_group *group);
-// Whether this node must stop its service before it leaves the group. Otherwise the next leader
-// could start the service while it still runs here.
-bool agent_group_must_stop_first(const struct agent_group *group);
-
-// Steps the rule of departure, whose results are only compared with those of the agent.
-struct departure_effects agent_group_shadow(struct agent_group *group, enum departure_input input,
-                                            struct departure_facts facts);
-// Aborts unless the effects are the same, and the rule's state equals the group's flags. Appends
-// the result to the file that DEPARTURE_LOG names at compile time.
-void agent_group_compare(const struct agent_group *group, const char *place,
-                         struct departure_effects rule, struct departure_effects old);
 
 // Whether this node is currently the group's turn holder, and whether it is the steady leader.
 bool agent_group_has_turn(const struct agent_group *group);

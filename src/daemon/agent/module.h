@@ -41,16 +41,8 @@ struct agent_group {
     struct group_register *names; // register/register_query.h; NULL while not joined
     struct journal *journal;      // journal/journal.h; NULL whenever `names` is
     struct group_state state;     // all zero while not joined
-    struct departure departure;   // only compared with the flags below
-    // When this node stops being the steady leader, it keeps the lease until its service has
-    // stopped, so that the next leader cannot start the service too early (rule L7).
-    bool retains_lease;  // enables this; set by `actorctl run` or by a hook for lost leadership
-    bool has_had_runner; // one has registered since the group was joined
-    bool is_steady;      // this node is the steady leader, according to the last event
-    bool is_stopping;    // the leadership has ended, but the lease is not released yet
-    bool is_departing;   // the agent is stopping, and waits for a successor to confirm
-    bool wants_drain;    // the operator's request to leave the group waits for the lease's release
-    int64_t back_by_ns;  // the end of the absence that this node has announced
+    struct departure departure;
+    int64_t back_by_ns;    // the end of the absence that this node has announced
     int64_t hooks_stop_ns; // how long the hooks could take when the role last ended
     int held_shards;       // shards on which work runs here, or has yet to stop
 };

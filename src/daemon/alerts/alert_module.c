@@ -166,7 +166,7 @@ static bool is_command_barred(const struct agent_group *group)
         return false;
     }
     // A long lease may keep the role without a link.
-    if (group->is_steady || group->is_stopping) {
+    if (group->departure.is_steady || group->departure.is_stopping) {
         return false;
     }
     // A standby that lacks only the stations' broker can take over at any time.

@@ -278,7 +278,7 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
         json_object_set_new(object, "station", json_true());
         json_object_set_new(object, "quiet", json_boolean(group->agent->settings->is_quiet));
     }
-    json_object_set_new(object, "stopping", json_boolean(group->is_stopping));
+    json_object_set_new(object, "stopping", json_boolean(group->departure.is_stopping));
     json_object_set_new(object, "implied_never", json_boolean(agent_group_is_never_implied(group)));
     json_object_set_new(object, "stations", register_count_stations(group));
     json_object_set_new(object, "names", register_counts_json(group));

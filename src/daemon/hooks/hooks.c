@@ -327,7 +327,7 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
     if (hooks_stop_time_ns(group_hooks->settings) > 0) {
         agent_group_retain_lease(group, DEPARTURE_HOOKS);
     } else {
-        agent_group_end_retention(group);
+        agent_group_step(group, DEPARTURE_NO_HOOKS, (struct departure_facts){0});
     }
     reassert(group_hooks, &now);
 }

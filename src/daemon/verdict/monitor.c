@@ -301,7 +301,7 @@ static void on_timer(uv_timer_t *timer)
     facts_diagnose(monitor->agent->link, &monitor->findings);
     for (struct agent_group *group = agent_next_group(monitor->agent, NULL); group != NULL;
          group = agent_next_group(monitor->agent, group)) {
-        if (!watched_of(group)->is_leaving && !group->is_departing) {
+        if (!watched_of(group)->is_leaving && !group->departure.is_departing) {
             assess(monitor, group);
             others = MAX(others, group->state.others);
             is_changing |= verdict_is_changing(&watched_of(group)->verdict);

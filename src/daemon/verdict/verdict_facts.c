@@ -232,7 +232,7 @@ static void collect_self(struct collected_facts *collected, const struct agent_g
     }
     facts->is_minimal = group->agent->settings->is_minimal;
     // A leader that is stopping its service still holds the lease.
-    facts->leader = group->is_stopping ? self->name : agent_group_steady_leader(group);
+    facts->leader = group->departure.is_stopping ? self->name : agent_group_steady_leader(group);
     if (check != NULL && check->is_exclusive && facts->leader != NULL) {
         facts->failing_check = 0; // while some host leads, the others fail this check by design
     }

@@ -38,9 +38,9 @@ static void on_timer(uv_timer_t *timer);
 static void review(struct agent_group *group, bool has_just_ended)
 {
     struct holds *holds = group->agent->holds;
-    struct order_facts facts = {.is_leader = group->is_steady,
+    struct order_facts facts = {.is_leader = group->departure.is_steady,
                                 .since_ns = holds->since_ns[group->number],
-                                .is_retained = has_just_ended || group->is_stopping,
+                                .is_retained = has_just_ended || group->departure.is_stopping,
                                 .are_hooks_stopping = has_just_ended ? group->hooks_stop_ns > 0
                                                                      : hooks_are_stopping(group)};
     bool has_addresses = false;

@@ -122,9 +122,9 @@ struct service_context runners_context(const struct agent_group *group)
         .is_disabled = (group->disable_reasons & DISABLED_BY_OPERATOR) != 0,
         .is_unhealthy = (group->disable_reasons & DISABLED_BY_HEALTH) != 0,
         .is_enabled = agent_group_is_enabled(group),
-        .is_leader = group->is_steady,
-        .is_stopping = group->is_stopping,
-        .retains_lease = group->retains_lease,
+        .is_leader = group->departure.is_steady,
+        .is_stopping = group->departure.is_stopping,
+        .retains_lease = group->departure.retains_lease,
         .holds_shards = group->held_shards > 0,
         .is_stopped = agent_group_mode(group) == MODE_STOPPED,
         .awaits_test = runners_tested_successor(group) != NULL};
@@ -138,7 +138,8 @@ static struct condition condition_of(const struct agent_group *group)
     }
     const struct service_context context = runners_context(group);
     struct condition condition = service_state_condition(&state->service, &context);
-    if (condition.tests != 0 && condition.tests == state->stale_tests && !group->is_steady) {
+    if (condition.tests != 0 && condition.tests == state->stale_tests &&
+        !group->departure.is_steady) {
         snprintf(condition.unready, sizeof condition.unready, "it is being tested");
     }
     if (group->agent->program_defect != NULL) {
@@ -171,10 +172,10 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
         .election_ns = group->settings->is_strict ? group->settings->election_ns : 0,
         .start_wait_ns =
             actor_config_voters(group->settings->config) > 0 ? ACTOR_VOTING_WAIT_NS : 0,
-        .is_steady = group->is_steady,
+        .is_steady = group->departure.is_steady,
         .is_enabled = agent_group_is_enabled(group),
         .may_lead = actor_link_is_up(group->agent->link) && !agent_group_has_never(group),
-        .retains_lease = group->retains_lease,
+        .retains_lease = group->departure.retains_lease,
         .optional_failures = group->optional_failures,
         .hooks_stop_ns = group->hooks_stop_ns,
         .preempt_delay_ns = group->settings->preempt_delay_ns,
@@ -437,7 +438,7 @@ void runners_retest(struct agent_group *group, bool is_stale)
 int runners_move(struct agent_group *group, const char *node, const struct role_end *why)
 {
     const struct host_record *host =
-        group->is_steady ? placement_find(&placer_of(group)->placement, node) : NULL;
+        group->departure.is_steady ? placement_find(&placer_of(group)->placement, node) : NULL;
     if (host == NULL || host->condition.tests == 0) {
         return request_hand_over(group, node, why);
     }
@@ -588,7 +589,6 @@ bool runners_add(struct agent_group *group, const struct runner_entry *runner)
     if (state_of(group) != NULL && !runner->is_once && !was_connected) {
         service_state_add_runner(&state_of(group)->service);
     }
-    group->has_had_runner = true;
     agent_group_retain_lease(group, DEPARTURE_RUNNER);
     runners_set_obstacle(group, NULL);
     return true;
@@ -755,7 +755,6 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     state->placer.placement.is_retried = group->agent->settings->restarts_job;
     load_failure(state, group, has_memory);
     if (runner_table_next(&runners->table, group->settings->name, -1) >= 0) {
-        group->has_had_runner = true;
         agent_group_retain_lease(group, DEPARTURE_RUNNER);
     }
     runners_reconsider(group); // preemption may have to wait
@@ -873,7 +872,7 @@ static void review_reload(void *self, const struct agent_group *group, const str
     }
     stops |= raw_values_service_of(group->agent->settings->raw_values, name) != NULL &&
              raw_values_service_of(next->raw_values, name) == NULL;
-    if (stops && group->is_steady && agent_group_mode(group) == MODE_PAUSED) {
+    if (stops && group->departure.is_steady && agent_group_mode(group) == MODE_PAUSED) {
         diagnostics_add(errors, name,
                         "this change would stop the paused service; run `actorctl resume` first");
     }

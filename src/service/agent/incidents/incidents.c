@@ -80,7 +80,7 @@ static struct incident new_entry(const struct group_history *history, enum incid
 
 static bool has_work(const struct agent_group *group)
 {
-    return group->settings->hook_count > 0 || group->retains_lease ||
+    return group->settings->hook_count > 0 || group->departure.retains_lease ||
            shard_holder_has_program(group);
 }
 
@@ -94,7 +94,8 @@ static bool only_reports_presence(const struct agent_group *group)
             return false;
         }
     }
-    return !group->is_steady && !group->retains_lease && !shard_holder_has_program(group);
+    return !group->departure.is_steady && !group->departure.retains_lease &&
+           !shard_holder_has_program(group);
 }
 
 // --- The verdict ---------------------------------------------------------------------------------
@@ -153,8 +154,8 @@ static void follow_verdict(struct group_history *history)
     const struct agent_group *group = history->group;
     const char *sentences[INCIDENT_CAUSES] = {0};
     // Without a connection, each member of a large group would add an entry.
-    if (monitor_level(group) == LEVEL_UNKNOWN || group->is_departing ||
-        !(group->is_steady || has_work(group))) {
+    if (monitor_level(group) == LEVEL_UNKNOWN || group->departure.is_departing ||
+        !(group->departure.is_steady || has_work(group))) {
         return;
     }
     bool is_in_transition = false;
@@ -215,7 +216,7 @@ static int64_t rewrite_ns(const struct group_history *history)
     // may never return.
     const struct agent_group *group = history->group;
     bool has_service =
-        group->retains_lease || hooks_time_ns(group->settings, ACTOR_EVENT_STEADY) > 0;
+        group->departure.retains_lease || hooks_time_ns(group->settings, ACTOR_EVENT_STEADY) > 0;
     if (has_service && tenures_are_alive(&history->tenures)) {
         return history->written_ns + INCIDENT_ALIVE_MS * NS_PER_MS;
     }
@@ -254,12 +255,12 @@ static void note_change(struct group_history *history, int64_t now_ns)
 static bool is_sender(const struct group_history *history, int64_t now_ns)
 {
     const struct agent_group *group = history->group;
-    if (group->is_steady) {
+    if (group->departure.is_steady) {
         // A service that fails on every host may never give a takeover the time to settle.
         return !tenures_are_settling(&history->tenures) ||
                now_ns - history->unsettled_ns >= UNSETTLED_NS;
     }
-    if (agent_group_steady_leader(group) != NULL || group->is_stopping) {
+    if (agent_group_steady_leader(group) != NULL || group->departure.is_stopping) {
         return false;
     }
     return monitor_level(group) != LEVEL_UNKNOWN && now_ns - history->changed_ns >= VACANCY_NS;
@@ -297,7 +298,7 @@ static void on_timer(uv_timer_t *timer)
     }
     // No event reports that a host has released the role, just before its successor takes it.
     bool has_leader =
-        agent_group_steady_leader(history->group) != NULL || history->group->is_stopping;
+        agent_group_steady_leader(history->group) != NULL || history->group->departure.is_stopping;
     if (history->had_leader && !has_leader) {
         note_change(history, now_ns);
     }
@@ -311,7 +312,7 @@ static void on_timer(uv_timer_t *timer)
         memset(history->noted, 0, sizeof history->noted);
         history->transition = (struct transition){0};
     }
-    if (history->group->agent->settings->restarts_job && history->group->is_steady) {
+    if (history->group->agent->settings->restarts_job && history->group->departure.is_steady) {
         follow_job(history);
     }
     enqueue_entries(history, sends, now_ns);
@@ -354,7 +355,7 @@ void incidents_note(struct agent_group *group, enum incident_cause cause, const 
 void incidents_resign(struct agent_group *group, enum incident_cause cause, const char *detail)
 {
     struct group_history *history = history_of(group);
-    if (history == NULL || !group->is_steady) {
+    if (history == NULL || !group->departure.is_steady) {
         return;
     }
     struct role_end *why = &history->tenures.resignation;
@@ -367,7 +368,7 @@ void incidents_resign(struct agent_group *group, enum incident_cause cause, cons
 void incidents_runner_ended(struct agent_group *group, bool has_failed, const json_t *report)
 {
     struct group_history *history = history_of(group);
-    if (history == NULL || !group->is_steady) {
+    if (history == NULL || !group->departure.is_steady) {
         return;
     }
     struct tenures *tenures = &history->tenures;
@@ -401,7 +402,7 @@ void incidents_runner_ended(struct agent_group *group, bool has_failed, const js
 void incidents_runner_lapsed(struct agent_group *group)
 {
     struct group_history *history = history_of(group);
-    if (history == NULL || !group->is_steady || history->tenures.exit_ns != 0) {
+    if (history == NULL || !group->departure.is_steady || history->tenures.exit_ns != 0) {
         return;
     }
     struct tenures *tenures = &history->tenures;

@@ -210,7 +210,7 @@ int64_t outbox_run(struct outbox *outbox)
         return due_ns;
     }
     // A mere voter must not end the attempts of the hosts that have the hooks.
-    if (!has_hook && !outbox->group->is_steady && oldest->cause != INCIDENT_TEST) {
+    if (!has_hook && !outbox->group->departure.is_steady && oldest->cause != INCIDENT_TEST) {
         return due_ns;
     }
     struct incident sent = *oldest;

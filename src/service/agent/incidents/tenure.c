@@ -86,7 +86,8 @@ json_t *tenures_encode(struct tenures *tenures)
     return json_pack("{sI sI ss sI ss sb}", "alive", tenures->current.alive_ms, "after",
                      tenures->current.after_ms, "node", tenures->current.node, "epoch",
                      tenures->current.epoch, "boot", tenures->boot, "leads",
-                     tenures->group->is_steady && !tenures->group->settings->declares_shards);
+                     tenures->group->departure.is_steady &&
+                         !tenures->group->settings->declares_shards);
 }
 
 void tenures_restore(struct tenures *tenures, json_t *stored)
@@ -273,7 +274,8 @@ static void follow_takeover(struct tenures *tenures, int64_t now_ns)
     if (tenures->up_ns == 0 && is_service_up(tenures)) {
         tenures->up_ns = now_ns;
     }
-    if (!read_account(tenures, previous, now_ns) && !previous->is_silent && group->is_steady) {
+    if (!read_account(tenures, previous, now_ns) && !previous->is_silent &&
+        group->departure.is_steady) {
         if (now_ns - tenures->taken_ns < ACCOUNT_NS) {
             return;
         }
@@ -298,7 +300,7 @@ static void follow_takeover(struct tenures *tenures, int64_t now_ns)
     if (tenures->up_ns != 0 || entry == NULL || (entry->last == end.last && entry->next == 0)) {
         add_end(tenures, previous, &end);
     }
-    if (tenures->up_ns != 0 || !group->is_steady) {
+    if (tenures->up_ns != 0 || !group->departure.is_steady) {
         *previous = (struct tenure){0};
     }
 }
@@ -310,7 +312,7 @@ static bool begin(struct tenures *tenures, const char *node, const struct actor_
     if (!group->state.steady.has_changed && epoch == tenures->current.epoch) {
         return false;
     }
-    if (group->is_steady && group->state.steady.has_changed) {
+    if (group->departure.is_steady && group->state.steady.has_changed) {
         tenures->previous = tenures->current;
         tenures->taken_ns = event->mono_ns;
         tenures->up_ns = 0;

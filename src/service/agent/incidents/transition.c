@@ -59,7 +59,7 @@ static bool explains_shards(const struct incident_table *table, int64_t now_ns)
 bool transition_explains(struct transition *transition, const struct tenures *tenures,
                          enum cause cause)
 {
-    if (!tenures->group->is_steady) {
+    if (!tenures->group->departure.is_steady) {
         return false;
     }
     if (cause == CAUSE_SERVICE_DOWN) {

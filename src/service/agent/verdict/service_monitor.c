@@ -173,7 +173,7 @@ static bool assessed(struct agent_group *group, const struct verdict *verdict)
         followed->adopted_ns = group->orders->adopted_ns;
     }
     const char *node =
-        service_verdict_inquire(&followed->inquiry, service, verdict, group->is_steady);
+        service_verdict_inquire(&followed->inquiry, service, verdict, group->departure.is_steady);
     if (node != NULL) {
         runners_ask(group, node);
     }
