@@ -4,6 +4,7 @@
 #define SIM_JOB_JOB_HOST_H
 
 #include "ctl/role/role.h"
+#include "daemon/rules/departure.h"
 #include "fleet.h"
 #include "service/rules/feeding.h"
 #include "service/rules/sequence.h"
@@ -92,9 +93,8 @@ struct sim_agent {
     bool is_running, is_frozen, is_link_down;
     bool is_disabled, is_unhealthy; // as last passed to the library
     bool is_leaving;                // the agent has received SIGTERM
-    bool is_departing;              // it waits for a successor
     bool has_departed;              // it is disabled until it exits
-    bool is_steady, is_stopping, retains_lease;
+    struct departure departure;
     int64_t until_ns;
     uint64_t epoch;
     int leader;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A simulated actord. It drives the placer as service/agent/failover/runners.c does, and retains
-// the lease and shuts down as daemon/groups.c and daemon/daemon.c do.
+// A simulated actord. It drives the placer as service/agent/failover/runners.c does, and the
+// rule of departure as daemon/groups.c and daemon/daemon.c do.
 #include "job_host.h"
 
 #include "base/util/time_units.h"
@@ -26,9 +26,9 @@ static struct service_context context_of(const struct host *host)
                                     .is_disabled = agent->is_disabled && !agent->has_departed,
                                     .is_unhealthy = agent->is_unhealthy,
                                     .is_enabled = !agent->is_disabled && !agent->is_unhealthy,
-                                    .is_leader = agent->is_steady,
-                                    .is_stopping = agent->is_stopping,
-                                    .retains_lease = agent->retains_lease,
+                                    .is_leader = agent->departure.is_steady,
+                                    .is_stopping = agent->departure.is_stopping,
+                                    .retains_lease = agent->departure.retains_lease,
                                     .is_stopped = agent->orders.state.mode.kind == MODE_STOPPED};
 }
 
@@ -45,10 +45,10 @@ struct group_view sim_agent_view(const struct host *host)
                                .cycle_ns = fleet->config.cycle_ns,
                                .election_ns = fleet->config.election_ns,
                                .start_wait_ns = fleet->config.start_wait_ns,
-                               .is_steady = agent->is_steady,
+                               .is_steady = agent->departure.is_steady,
                                .is_enabled = !agent->is_disabled && !agent->is_unhealthy,
                                .may_lead = !agent->is_link_down && !context.never_leads,
-                               .retains_lease = agent->retains_lease,
+                               .retains_lease = agent->departure.retains_lease,
                                .prefer = fleet->config.prefer[host->number],
                                .optional_failures = agent->fails_optional_check,
                                .is_pinned = agent->orders.state.mode.kind != MODE_RUNNING,
@@ -123,6 +123,25 @@ void sim_agent_step(struct host *host, struct placer_input input)
     }
 }
 
+// As agent_group_step(). follow_conditions() passes a disabling on to the library.
+static struct departure_effects step_departure(struct host *host, enum departure_input input,
+                                               struct departure_facts facts)
+{
+    struct sim_agent *agent = &host->agent;
+    bool has_retained = agent->departure.retains_lease;
+    const struct departure_effects effects = departure_step(&agent->departure, input, facts);
+    if (agent->departure.retains_lease && !has_retained) {
+        host_request(host, ELECTION_RETAIN);
+    }
+    if (effects.disables) {
+        agent->has_departed = true;
+    }
+    if (effects.releases) {
+        host_request(host, ELECTION_RELEASE);
+    }
+    return effects;
+}
+
 // --- The runner's requests -----------------------------------------------------------------------
 
 static void stream(struct part *part, const char *name, int64_t until_ns)
@@ -160,11 +179,9 @@ static void add_runner(struct host *host, const struct mail *mail)
     agent->connections[mail->part] = mail->connection;
     runner_table_add(&agent->table, &view, &runner);
     service_state_add_runner(&agent->service);
-    if (!agent->retains_lease) {
-        agent->retains_lease = true;
-        host_request(host, ELECTION_RETAIN);
-    }
-    stream(part, "state", agent->is_steady && view.now_ns < agent->until_ns ? agent->until_ns : 0);
+    step_departure(host, DEPARTURE_RUNNER, (struct departure_facts){0});
+    stream(part, "state",
+           agent->departure.is_steady && view.now_ns < agent->until_ns ? agent->until_ns : 0);
     sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
 }
 
@@ -247,16 +264,15 @@ static void follow_group(struct host *host, struct placer_input input, int peer)
         probe(host, false, 0);
     }
     if (input.type == PLACER_STEADY) {
-        agent->is_steady = true;
+        step_departure(host, DEPARTURE_STEADY, (struct departure_facts){0});
         agent->leader = host->number;
         agent->until_ns = input.until_ns;
         agent->epoch = input.epoch;
         stream_to_all(host, "steady", input.until_ns);
     } else if (input.type == PLACER_UNSTEADY) {
-        agent->is_steady = false;
+        step_departure(host, DEPARTURE_UNSTEADY, (struct departure_facts){0});
         agent->service.unsteady_ns = host->fleet->now_ns;
         agent->leader = NO_HOST;
-        agent->has_departed |= agent->is_departing;
         stream_to_all(host, "unsteady", 0);
     } else if (input.type == PLACER_OTHER_LEADER) {
         agent->leader = peer;
@@ -274,7 +290,8 @@ static void follow_group(struct host *host, struct placer_input input, int peer)
 static void follow_stopping(struct host *host, int64_t until_ns)
 {
     struct runner_table *table = &host->agent.table;
-    host->agent.is_stopping = until_ns != 0;
+    step_departure(host, until_ns != 0 ? DEPARTURE_RETAINED : DEPARTURE_RELEASED,
+                   (struct departure_facts){0});
     if (until_ns != 0) {
         sim_watchdog_step(host,
                           (struct succession_input){SUCCESSION_RETAINED, .until_ns = until_ns});
@@ -363,33 +380,35 @@ static void follow_conditions(struct host *host)
 
 static void release_if_stopped(struct host *host)
 {
-    if (!host->agent.is_stopping ||
-        service_state_holds_role(&host->agent.service, false, host->fleet->now_ns)) {
-        return;
-    }
+    int64_t now_ns = host->fleet->now_ns;
     int64_t busy_ns = runner_table_busy_until_ns(&host->agent.table, JOB_GROUP);
-    if (host->fleet->now_ns < busy_ns) {
-        host_wake_at(host, busy_ns);
-    } else {
-        host_request(host, ELECTION_RELEASE);
+    bool holds_role = service_state_holds_role(&host->agent.service, false, now_ns);
+    const struct departure_facts facts = {.work_runs = holds_role || now_ns < busy_ns};
+    if (step_departure(host, DEPARTURE_WAKE, facts).wakes_soon && !holds_role) {
+        host_is_due(host, busy_ns);
     }
 }
 
 static void leave_when_stopped(struct host *host)
 {
     struct sim_agent *agent = &host->agent;
-    if (!agent->is_stopping && !(agent->retains_lease && agent->is_steady)) {
-        sim_agent_end(host, ELECTION_STOP);
-        return;
+    int64_t now_ns = host->fleet->now_ns;
+    struct departure_facts facts = {.any_must_stop_first =
+                                        departure_must_stop_first(&agent->departure, false)};
+    if (facts.any_must_stop_first) {
+        sim_agent_step(host, (struct placer_input){.type = PLACER_DEPART});
+        const struct group_view view = sim_agent_view(host);
+        facts.awaits_successor = placer_awaits_successor(&agent->placer, &view);
     }
-    sim_agent_step(host, (struct placer_input){.type = PLACER_DEPART});
-    const struct group_view view = sim_agent_view(host);
-    agent->is_departing = placer_awaits_successor(&agent->placer, &view);
-    if (agent->is_departing) {
-        host_wake_at(host, view.now_ns + DEPART_POLL_NS);
-    } else if (!agent->has_departed) {
-        agent->has_departed = true;
-        host_wake_at(host, view.now_ns);
+
+    bool had_departed = agent->has_departed;
+    const struct departure_effects effects = step_departure(host, DEPARTURE_SHUTDOWN, facts);
+    if (effects.leaves) {
+        sim_agent_end(host, ELECTION_STOP);
+    } else if (effects.wakes_soon) {
+        host_wake_at(host, now_ns + DEPART_POLL_NS);
+    } else if (agent->has_departed && !had_departed) {
+        host_wake_at(host, now_ns);
     }
 }
 

@@ -58,7 +58,7 @@ static void collect(struct host *host, struct collected *collected)
     collected->service = (struct service_facts){.hosts = collected->hosts, .compared = {"vip"}};
     const struct sim_agent *agent = &host->agent;
     const struct group_view view = sim_agent_view(host);
-    int leader = agent->is_stopping ? host->number : agent->leader;
+    int leader = agent->departure.is_stopping ? host->number : agent->leader;
     facts->leader = leader != NO_HOST ? job_host_name(leader) : NULL;
     facts->is_disabled = agent->is_disabled;
     facts->failing_check = agent->is_unhealthy || agent->fails_optional_check;
@@ -101,7 +101,7 @@ static void ask_for_runners(struct host *host, const struct service_facts *servi
 {
     struct sim_monitor *monitor = &host->agent.monitor;
     const char *node = service_verdict_inquire(&monitor->inquiry, service, &monitor->verdict,
-                                               host->agent.is_steady);
+                                               host->agent.departure.is_steady);
     if (node != NULL) {
         sim_agent_step(host, (struct placer_input){PLACER_ASK, .node = node});
         host_wake_at(host, host->fleet->now_ns);

@@ -43,7 +43,8 @@ static void follow_leader(struct host *host)
         return;
     }
     const struct host *leader = &host->fleet->hosts[host->agent.leader];
-    if (is_reachable(leader) && (leader->agent.is_steady || leader->agent.is_stopping)) {
+    if (is_reachable(leader) &&
+        (leader->agent.departure.is_steady || leader->agent.departure.is_stopping)) {
         host->agent.orders.led_ns = host->fleet->now_ns;
     }
 }
@@ -103,7 +104,8 @@ static void set_disabled(struct host *host, bool is_disabled)
 // These three return an error, or "".
 static const char *switch_host(struct host *host, bool is_disabled)
 {
-    if (is_disabled && host->agent.is_steady && host->agent.orders.state.mode.kind == MODE_PAUSED) {
+    if (is_disabled && host->agent.departure.is_steady &&
+        host->agent.orders.state.mode.kind == MODE_PAUSED) {
         return "that would stop the paused service";
     }
     set_disabled(host, is_disabled);
@@ -137,7 +139,7 @@ static const char *carry_out(struct host *host, const struct host_request *reque
     if (verb_switches_host(request->verb)) {
         return switch_host(host, request->verb == VERB_DISABLE);
     }
-    if (agent->orders.state.mode.kind != MODE_RUNNING || !agent->is_steady) {
+    if (agent->orders.state.mode.kind != MODE_RUNNING || !agent->departure.is_steady) {
         return "this node is not the steady leader of a running service";
     }
     if (request->verb == VERB_RESTART) {
@@ -186,7 +188,7 @@ static void read_packets(struct host *host)
 static void store(struct host *host)
 {
     struct sim_orders *own = &host->agent.orders;
-    bool has_started = host->agent.is_steady && host->parts[PART_JOB].task.is_running;
+    bool has_started = host->agent.departure.is_steady && host->parts[PART_JOB].task.is_running;
     if (has_started && own->run_epoch < (int64_t)host->agent.epoch) {
         own->run_epoch = (int64_t)host->agent.epoch;
         own->state.is_dirty = true;

@@ -38,7 +38,8 @@ void command_referee_sample(struct command_referee *r)
         const struct operation *op = &agent->orders.operation;
         struct host_past *past = &r->hosts[i];
         bool is_connected = agent->is_running && !host_has(host, FAULT_CUT);
-        bool has_role = agent->is_running && (agent->is_steady || agent->is_stopping);
+        bool has_role =
+            agent->is_running && (agent->departure.is_steady || agent->departure.is_stopping);
         bool is_operating = agent->is_running && operation_is_running(op);
         stamp(&past->running_ns, job->task.is_running, now_ns);
         stamp(&past->idle_ns, !job->task.is_running, now_ns);
