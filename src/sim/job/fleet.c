@@ -294,7 +294,7 @@ static void begin_fault(struct part *part, enum fault fault)
     } else if (fault == FAULT_KILL_AGENT) {
         sim_agent_end(host, ELECTION_KILL);
     } else if (fault == FAULT_STOP_AGENT) {
-        host->agent.is_leaving = true;
+        host->agent.is_leaving = host->agent.must_wake = true;
     } else if (fault == FAULT_KILL_RUNNER) {
         sim_runner_kill(part);
     } else if (fault == FAULT_STOP_RUNNER || fault == FAULT_MISSING) {

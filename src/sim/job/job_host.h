@@ -94,6 +94,7 @@ struct sim_agent {
     bool is_disabled, is_unhealthy; // as last passed to the library
     bool is_leaving;                // the agent has received SIGTERM
     bool has_departed;              // it is disabled until it exits
+    bool must_wake;                 // the timer for the rule of departure is running
     struct departure departure;
     int64_t until_ns;
     uint64_t epoch;

@@ -129,15 +129,23 @@ static struct departure_effects step_departure(struct host *host, enum departure
 {
     struct sim_agent *agent = &host->agent;
     bool has_retained = agent->departure.retains_lease;
+    facts.is_strict = host->fleet->election->is_strict;
     const struct departure_effects effects = departure_step(&agent->departure, input, facts);
     if (agent->departure.retains_lease && !has_retained) {
         host_request(host, ELECTION_RETAIN);
     }
-    if (effects.disables) {
+    if (effects.disables && !agent->has_departed) {
         agent->has_departed = true;
+        host_wake_at(host, host->fleet->now_ns);
     }
     if (effects.releases) {
         host_request(host, ELECTION_RELEASE);
+    }
+    if (effects.wakes_now) {
+        host_wake_at(host, host->fleet->now_ns);
+    }
+    if (effects.wakes_now || effects.wakes_soon) {
+        agent->must_wake = true;
     }
     return effects;
 }
@@ -378,21 +386,23 @@ static void follow_conditions(struct host *host)
     read_mail(host);
 }
 
+// The real agent polls. This one saves time by waking only for mail, and when a timeout ends.
 static void release_if_stopped(struct host *host)
 {
+    const struct sim_agent *agent = &host->agent;
     int64_t now_ns = host->fleet->now_ns;
-    int64_t busy_ns = runner_table_busy_until_ns(&host->agent.table, JOB_GROUP);
-    bool holds_role = service_state_holds_role(&host->agent.service, false, now_ns);
+    int64_t busy_ns = runner_table_busy_until_ns(&agent->table, JOB_GROUP);
+    bool holds_role = service_state_holds_role(&agent->service, agent->has_departed, now_ns);
     const struct departure_facts facts = {.work_runs = holds_role || now_ns < busy_ns};
-    if (step_departure(host, DEPARTURE_WAKE, facts).wakes_soon && !holds_role) {
+    if (step_departure(host, DEPARTURE_WAKE, facts).wakes_soon) {
         host_is_due(host, busy_ns);
+        host_is_due(host, agent->service.expires_ns);
     }
 }
 
 static void leave_when_stopped(struct host *host)
 {
     struct sim_agent *agent = &host->agent;
-    int64_t now_ns = host->fleet->now_ns;
     struct departure_facts facts = {.any_must_stop_first =
                                         departure_must_stop_first(&agent->departure, false)};
     if (facts.any_must_stop_first) {
@@ -401,14 +411,22 @@ static void leave_when_stopped(struct host *host)
         facts.awaits_successor = placer_awaits_successor(&agent->placer, &view);
     }
 
-    bool had_departed = agent->has_departed;
     const struct departure_effects effects = step_departure(host, DEPARTURE_SHUTDOWN, facts);
     if (effects.leaves) {
         sim_agent_end(host, ELECTION_STOP);
     } else if (effects.wakes_soon) {
-        host_wake_at(host, now_ns + DEPART_POLL_NS);
-    } else if (agent->has_departed && !had_departed) {
-        host_wake_at(host, now_ns);
+        host_wake_at(host, host->fleet->now_ns + DEPART_POLL_NS);
+    }
+}
+
+// As on_stop_timer().
+static void wake(struct host *host)
+{
+    host->agent.must_wake = false;
+    release_if_stopped(host);
+    if (host->agent.is_leaving) {
+        read_mail(host);
+        leave_when_stopped(host);
     }
 }
 
@@ -430,10 +448,8 @@ void sim_agent_run(struct host *host)
         sim_agent_step(host, (struct placer_input){PLACER_REVIEW, .members = agent->members});
     }
     host_wake_at(host, agent->placer.review_ns);
-    release_if_stopped(host);
-    if (agent->is_leaving) {
-        read_mail(host);
-        leave_when_stopped(host);
+    if (agent->must_wake) {
+        wake(host);
     }
 }
 
