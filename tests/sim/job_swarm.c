@@ -3,7 +3,7 @@
 //
 //   job_swarm [--runs WORLDS] [--first SEED] [--only KIND]
 //       runs WORLDS (500) worlds of each kind, from SEED (1) on, and lists those with a violation;
-//       without --only, the kinds with predictions or orders run a quarter of that number
+//       without --only, the kinds with predictions, orders or reloads run a quarter of that number
 //   job_swarm -t KIND SEED
 //       prints the trace of one world
 //   job_swarm -i VIOLATION KIND WORLDS
@@ -23,7 +23,7 @@ enum { WORLDS = 500 };
 static const struct kind {
     const char *name;
     bool has_acks, has_presence, is_strict, is_declared, is_predicted, has_orders, is_move;
-    bool has_commands;
+    bool has_commands, has_reloads;
     enum takeover takeover;
 } kinds[] = {
     {.name = "udp"},
@@ -55,6 +55,13 @@ static const struct kind {
      .has_orders = true,
      .is_move = true},
     {.name = "commands", .is_declared = true, .has_orders = true, .has_commands = true},
+    {.name = "reload-udp", .has_reloads = true},
+    {.name = "reload-strict", .is_strict = true, .has_reloads = true},
+    {.name = "reload-service-broker",
+     .has_acks = true,
+     .has_presence = true,
+     .is_declared = true,
+     .has_reloads = true},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds, SEED_STRIDE = 10 }; // a new kind keeps the seeds
@@ -89,6 +96,7 @@ static struct job_verdict play(const struct kind *kind, uint64_t seed, FILE *tra
                                 .has_presence = kind->has_presence,
                                 .takeover = kind->takeover,
                                 .is_declared = kind->is_declared,
+                                .has_reloads = kind->has_reloads,
                                 .election_ns = NS_PER_S,
                                 .trace = trace};
     if (prng_below(&prng, 3) == 0) {
@@ -201,9 +209,10 @@ int main(int argc, char **argv)
     for (const struct kind *kind = kinds; kind < kinds + KINDS; kind++) {
         if (only == NULL || only == kind) {
             uint64_t runs = campaign.runs > 0 ? campaign.runs : WORLDS;
-            ok &= run_kind(kind, campaign.first > 0 ? campaign.first : 1,
-                           (kind->is_predicted || kind->has_orders) && only == NULL ? (runs + 3) / 4
-                                                                                    : runs);
+            if (only == NULL && (kind->is_predicted || kind->has_orders || kind->has_reloads)) {
+                runs = (runs + 3) / 4;
+            }
+            ok &= run_kind(kind, campaign.first > 0 ? campaign.first : 1, runs);
         }
     }
     return ok ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -96,6 +96,9 @@ static enum fault draw_fault(struct episode *e)
         [FAULT_CUT] = 2,         [FAULT_LINK_DOWN] = 2, [FAULT_FREEZE] = 2,
         [FAULT_OPTIONAL] = 2,    [FAULT_UNREADY] = 2,
     };
+    if (e->plan->has_reloads && draw_below(e, 2) == 0) {
+        return FAULT_RELOAD;
+    }
     int total = 0, fault = 0;
     for (int i = 0; i < FAULTS; i++) {
         total += weights[i];
@@ -165,8 +168,9 @@ static void inject_everywhere(struct episode *e)
 
 static void restart_in_turn(struct episode *e)
 {
+    enum fault fault = e->plan->has_reloads ? FAULT_RELOAD : FAULT_STOP_AGENT;
     for (int i = 1; i <= e->plan->hosts; i++) {
-        inject(e, FAULT_STOP_AGENT, (e->first + i) % e->plan->hosts, 0);
+        inject(e, fault, (e->first + i) % e->plan->hosts, 0);
         pass(e, draw_ns(e, 2, 40));
     }
 }

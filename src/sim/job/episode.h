@@ -16,6 +16,7 @@ struct episode_plan {
     enum takeover takeover;
     bool has_preemption; // the first host has the highest priority, and `preempt`
     bool has_companion;
+    bool has_reloads; // half of the faults are reloads
     bool is_declared; // as in struct fleet_config
     // A strict group's election model, which the episode frees; NULL: the engine's lease.
     struct job_election *strict;

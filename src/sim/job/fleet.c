@@ -44,7 +44,8 @@ void fleet_free(struct fleet *fleet)
 
 static bool is_connected(const struct host *host)
 {
-    return host->agent.is_running && !host->agent.is_leaving && !host->agent.is_frozen &&
+    bool is_leaving = host->agent.is_leaving || host->agent.is_reloading;
+    return host->agent.is_running && !is_leaving && !host->agent.is_frozen &&
            !host_has(host, FAULT_CUT) && !host_has(host, FAULT_LINK_DOWN);
 }
 
@@ -100,9 +101,7 @@ static void restart_agent(struct host *host)
     if (host_has(host, FAULT_BAD_FILE) || host_has(host, FAULT_EXPIRED)) {
         return;
     }
-    bool may_connect = !host_has(host, FAULT_LINK_DOWN) &&
-                       !(host->is_cut && host->fleet->election->needs_connection);
-    if (!host->agent.is_running && may_connect && !host_has(host, FAULT_KILL_AGENT) &&
+    if (!host->agent.is_running && host_may_connect(host) && !host_has(host, FAULT_KILL_AGENT) &&
         !host_has(host, FAULT_STOP_AGENT) && host_is_due(host, host->agent_due_ns)) {
         if (host->is_off) {
             host->is_off = false;
@@ -218,6 +217,7 @@ static bool has_target(const struct part *part, enum fault fault)
     switch (fault) {
     case FAULT_KILL_AGENT:
     case FAULT_STOP_AGENT:
+    case FAULT_RELOAD:
     case FAULT_STALL:
         return is_awake && host->agent.is_running;
     case FAULT_HAND_OVER:
@@ -295,6 +295,9 @@ static void begin_fault(struct part *part, enum fault fault)
         sim_agent_end(host, ELECTION_KILL);
     } else if (fault == FAULT_STOP_AGENT) {
         host->agent.is_leaving = host->agent.must_wake = true;
+    } else if (fault == FAULT_RELOAD) {
+        host->agent.is_reloading = host->agent.must_wake = true;
+        update_abilities(host->fleet); // a standby rejoins before the next update
     } else if (fault == FAULT_KILL_RUNNER) {
         sim_runner_kill(part);
     } else if (fault == FAULT_STOP_RUNNER || fault == FAULT_MISSING) {
@@ -310,7 +313,8 @@ void fleet_inject_part(struct fleet *fleet, enum fault fault, int number, int pa
     if (!has_target(&host->parts[part], fault)) {
         return;
     }
-    int64_t until_ns = fleet->now_ns + (fault == FAULT_CRASH ? 0 : span_ns);
+    int64_t until_ns =
+        fleet->now_ns + (fault == FAULT_CRASH || fault == FAULT_RELOAD ? 0 : span_ns);
     host->fault_until_ns[part][fault] = MAX(host->fault_until_ns[part][fault], until_ns);
     host_emit(host,
               (struct job_event){JOB_FAULT, .part = part, .fault = fault, .until_ns = until_ns});

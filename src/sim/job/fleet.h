@@ -21,6 +21,7 @@ enum fault {
     FAULT_PAUSE,       // the whole host is frozen, like a paused virtual machine
     FAULT_KILL_AGENT,  // SIGKILL
     FAULT_STOP_AGENT,  // SIGTERM
+    FAULT_RELOAD,      // new settings make the agent leave the group and join it again
     FAULT_STALL,       // only the agent is frozen
     FAULT_KILL_RUNNER, // SIGKILL; its supervisor survives
     FAULT_STOP_RUNNER, // SIGTERM

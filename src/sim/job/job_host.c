@@ -19,6 +19,7 @@ const char *fault_name(enum fault fault)
         [FAULT_PAUSE] = "pause",
         [FAULT_KILL_AGENT] = "kill-agent",
         [FAULT_STOP_AGENT] = "stop-agent",
+        [FAULT_RELOAD] = "reload",
         [FAULT_STALL] = "stall",
         [FAULT_KILL_RUNNER] = "kill-runner",
         [FAULT_STOP_RUNNER] = "stop-runner",
@@ -109,6 +110,12 @@ void fleet_post(struct fleet *fleet, int host, struct agent_event event)
 bool host_has(const struct host *host, enum fault fault)
 {
     return host->fleet->now_ns < host->fault_until_ns[0][fault];
+}
+
+bool host_may_connect(const struct host *host)
+{
+    bool is_blocked = host->is_cut && host->fleet->election->needs_connection;
+    return !is_blocked && !host_has(host, FAULT_LINK_DOWN);
 }
 
 bool part_has(const struct part *part, enum fault fault)

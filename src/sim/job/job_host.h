@@ -93,7 +93,8 @@ struct sim_agent {
     bool is_running, is_frozen, is_link_down;
     bool is_disabled, is_unhealthy; // as last passed to the library
     bool is_leaving;                // the agent has received SIGTERM
-    bool has_departed;              // it is disabled until it exits
+    bool is_reloading;              // new settings need a rejoin
+    bool has_departed;              // it is disabled until it has left the group
     bool must_wake;                 // the timer for the rule of departure is running
     struct departure departure;
     int64_t until_ns;
@@ -203,6 +204,7 @@ struct fleet {
 
 // Defined in job_host.c.
 bool host_has(const struct host *host, enum fault fault);
+bool host_may_connect(const struct host *host);
 bool part_has(const struct part *part, enum fault fault);
 int64_t part_now_ns(const struct part *part);
 bool part_is_awake(const struct part *part); // its runner exists, and can act

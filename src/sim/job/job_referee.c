@@ -30,6 +30,7 @@ struct job_referee {
         bool is_active;     // its command runs, and is not paused
         bool has_failed;    // its agent knows of a crash, and the command has not run here since
         bool is_departing;  // its agent was asked to stop, and may be waiting for a successor
+        bool is_reloading;  // its agent has yet to rejoin the group
         bool has_companion; // its companion runs, and is not paused
         int64_t whole_ns;   // since when it has had all its runners, or UNABLE
         int64_t started_ns, ended_ns; // of its command
@@ -277,6 +278,11 @@ static bool agent_stops(const struct job_referee *r, int host)
     return r->hosts[host].is_departing;
 }
 
+static bool agent_reloads(const struct job_referee *r, int host)
+{
+    return r->hosts[host].is_reloading;
+}
+
 static bool agent_has_died(const struct job_referee *r, int host)
 {
     return has_begun(r, host, FAULT_KILL_AGENT, r->rules.gap_ns / 2);
@@ -380,6 +386,7 @@ static const struct {
     bool (*applies)(const struct job_referee *r, int host);
 } excuses[] = {
     {"L10, case 1", agent_stops},
+    {"L7: a reload leaves the group", agent_reloads},
     {"the runner interface: a lost stream", agent_has_died},
     {"L5: not ready to lead", is_disabled},
     {"L3, L9", lease_has_lapsed},
@@ -505,6 +512,7 @@ void job_referee_observe(void *referee, const struct job_event *event)
     case JOB_FAULT:
         add_hit(r, event);
         host->is_departing |= event->type == JOB_FAULT && event->fault == FAULT_STOP_AGENT;
+        host->is_reloading |= event->type == JOB_FAULT && event->fault == FAULT_RELOAD;
         return;
     case JOB_STARTED:
         r->verdict.restarts += host->ended_ns == r->now_ns;
@@ -544,7 +552,7 @@ void job_referee_observe(void *referee, const struct job_event *event)
     case JOB_REINSTALLED:
         return;
     case JOB_AGENT_STARTED:
-        host->has_failed = host->is_departing = false;
+        host->has_failed = host->is_departing = host->is_reloading = false;
         return;
     }
 }

@@ -419,14 +419,50 @@ static void leave_when_stopped(struct host *host)
     }
 }
 
+// As in reload.c, the runners stay connected, and all other state of the group begins again.
+static void rejoin(struct host *host)
+{
+    struct sim_agent *agent = &host->agent;
+    const struct runner_table table = agent->table;
+    uint32_t connections[PARTS_MAX];
+    memcpy(connections, agent->connections, sizeof connections);
+    host_trace(host, "the agent leaves the group, and joins it again", "");
+    host_request(host, ELECTION_STOP);
+    mailbox_clear(&host->agent_mail);
+
+    sim_agent_start(host);
+    agent->table = table;
+    memcpy(agent->connections, connections, sizeof connections);
+    if (runner_table_next(&agent->table, JOB_GROUP, -1) >= 0) {
+        step_departure(host, DEPARTURE_RUNNER, (struct departure_facts){0});
+    }
+    sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+    sim_agent_step(host, (struct placer_input){.type = PLACER_RELOAD});
+    host_wake_at(host, host->fleet->now_ns);
+}
+
+static void reload_when_stopped(struct host *host)
+{
+    if (!step_departure(host, DEPARTURE_RELOAD, (struct departure_facts){0}).leaves) {
+        return;
+    }
+    if (host_may_connect(host)) {
+        rejoin(host);
+    } else { // the election models cannot start a node without a connection
+        sim_agent_end(host, ELECTION_STOP);
+    }
+}
+
 // As on_stop_timer().
 static void wake(struct host *host)
 {
     host->agent.must_wake = false;
     release_if_stopped(host);
+    read_mail(host);
     if (host->agent.is_leaving) {
-        read_mail(host);
         leave_when_stopped(host);
+    } else if (host->agent.is_reloading) {
+        reload_when_stopped(host);
     }
 }
 
