@@ -17,8 +17,7 @@ static struct departure_effects release_if_stopped(const struct departure *state
     if (!state->is_stopping) {
         return (struct departure_effects){0};
     }
-    // The lease keeps the successor from starting. No event reports the work's end, so it is
-    // polled.
+    // The lease keeps the successor from starting. No event reports the work's end, so poll.
     if (work_runs) {
         return (struct departure_effects){.wakes_soon = true};
     }
