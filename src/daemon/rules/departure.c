@@ -21,7 +21,7 @@ static struct departure_effects release_if_stopped(const struct departure *state
     if (work_runs) {
         return (struct departure_effects){.wakes_soon = true};
     }
-    // The role has ended, and the work has stopped. This is the only release.
+    // The role has ended, and the work has stopped. A leader without work releases by leaving.
     return (struct departure_effects){.releases = true, .wakes_soon = true};
 }
 
