@@ -75,7 +75,8 @@ def page_of_production(world: World) -> None:
     phone = Webhook(world)
     server, host, device = make_hosts(world, phone, "broker", "agent1", "pump1")
     server.run(f"mkdir /etc/mosquitto/conf.d; cp {ROOT}/doc/acl/stations.acl .")
-    server.run(manual.block("production-broker") + manual.block("production-logins"))
+    logins = manual.block("tls-logins").replace("host1 host2", "agent dashboard pump1 pump2")
+    server.run(manual.block("tls-broker") + logins + manual.block("production-broker"))
     broker.config.write_text(server.adapt("user root\ninclude_dir /etc/mosquitto/conf.d\n"))
     broker.start()
     server.run(f"cp ca.pem agent.password {host.dir}; cp ca.pem pump1.password {device.dir}")
@@ -107,20 +108,20 @@ def page_of_production(world: World) -> None:
 
 @case(seconds=20, timing=DEFAULTS, slack=0.05)
 def members_with_tls_and_logins(world: World) -> None:
-    """The recipe of doc/beacons.md admits two agents and a program, and no client without a login."""
+    """The recipe of doc/security.md admits two agents and a program, and no client without a login."""
     broker = world.broker = Broker(world.dir)
     world.stack.callback(broker.remove)
     server, first, second = make_hosts(world, Webhook(world), "broker", "host1", "host2")
-    server.run("mkdir /etc/mosquitto/conf.d\n" + manual.block("members-broker"))
+    server.run("mkdir /etc/mosquitto/conf.d\n" + manual.block("tls-broker") + manual.block("tls-logins"))
     broker.config.write_text(server.adapt("user root\ninclude_dir /etc/mosquitto/conf.d\n"))
     broker.start()
     for host in (first, second):
         server.run(f"cp ca.pem {host.name}.password {host.dir}")
-        host.run(manual.block("readme-start") + manual.block("members-host").replace("host1", host.name))
+        host.run(manual.block("readme-start") + manual.block("tls-host").replace("host1", host.name))
         host.start_actord()
     await_output(first, "actorctl members", "host2")
 
-    url = manual.block("members-url").strip()
+    url = manual.block("tls-url").strip()
     program = first.start(f"exec {ACTORD.parent}/examples/member/sensor program '{url}' office")
     await_line(world, program, "join: host2")
     done = server.attempt("mosquitto_pub -h broker.example --cafile ca.pem -t actor/office -n")
