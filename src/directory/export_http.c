@@ -45,7 +45,7 @@ static void on_retry(uv_timer_t *timer)
     send_address(timer->data);
 }
 
-// Unlike a webhook's rule, this includes 425 (doc/optional/directory.md).
+// Unlike a webhook's rule, this includes 425 (`notify` in actord(8)).
 static bool is_refusal(int status)
 {
     return status >= 300 && status < 500 && status != 408 && status != 429;
