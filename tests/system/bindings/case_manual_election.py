@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The programs and recipes of doc/election.md, and the program of doc/library.md that takes turns.
+"""The programs and recipes of doc/election.md, and the programs of other pages that take turns.
 
 tests/system/case_manual_operator.py runs the commands of doc/election.md."""
 
@@ -81,13 +81,6 @@ def election_in_python_outlasts_the_broker(world: World) -> None:
     await_work(world, [copy for copy in copies if copy is not leader])
 
 
-@case(seconds=40, timing=DEFAULTS)
-def election_in_readme(world: World) -> None:
-    """So does the README's Python program."""
-    world.start_broker()
-    check_one_works(world, [start(world, name, manual.block("readme-python")) for name in ("one", "two")])
-
-
 def build_in_c(world: World, file: str, source: str, command: str) -> tuple[tuple[str, ...], str]:
     """Builds a program with the first half of its command. Returns a shell that finds it, and the second half."""
     (world.dir / file).write_text(source.replace(BROKER, world.url))
@@ -101,10 +94,11 @@ def build_in_c(world: World, file: str, source: str, command: str) -> tuple[tupl
 
 @case(seconds=40, timing=DEFAULTS)
 def election_in_c(world: World) -> None:
-    """The C program builds with the page's command, and works on one copy."""
+    """The README's C program, to which the page refers, works on one copy."""
     world.start_broker()
-    shell, run = build_in_c(world, "job.c", *manual.blocks("election-c"))
-    copies = [Program(world, name, *shell, f"exec {run.replace('one', name)}") for name in ("one", "two")]
+    source, command = manual.blocks("readme-member")
+    shell, run = build_in_c(world, "sensor.c", source.replace("polling the sensor", "working"), command)
+    copies = [Program(world, name, *shell, f"exec {run} {name}") for name in ("one", "two")]
     check_one_works(world, copies)
 
 
@@ -128,6 +122,31 @@ def turns_in_c(world: World) -> None:
     for copy in copies:
         copy.terminate()
         check(copy.wait(3) == 0, f"{copy.name} has ended with {copy.process.returncode}")
+
+
+@case(seconds=50, timing=DEFAULTS)
+def events_of_asyncactor_in_c(world: World) -> None:
+    """Two copies of the program of doc/migrating.md take turns, refuse a third under a taken name, and stop."""
+    world.start_broker()
+    agent = world.node("agent", "--never", groups=["turns"])
+    shell, run = build_in_c(world, "tagged.c", *manual.blocks("migrating-asyncactor"))
+    copies = [Program(world, name, *shell, f"exec {run.replace('one', name)}") for name in ("one", "two")]
+
+    def has_seen_all(copy: Program, other: Program) -> bool:
+        lines = {"my turn begins", "my turn has ended", f"{other.name} has the turn, with the value 42"}
+        return lines <= set(copy.log)
+
+    world.wait("a turn of each copy", 120, lambda: has_seen_all(*copies) and has_seen_all(*reversed(copies)))
+
+    duplicate = Program(world, "duplicate", *shell, f"exec {run}")
+    duplicate.may_end = True
+    check(duplicate.wait(30) == 1 and "another node has my name" in duplicate.log, duplicate.log)
+
+    stopped = now()
+    copies[1].terminate()
+    check(copies[1].wait(3) == 0, f"the copy has ended with {copies[1].process.returncode}")
+    leave = world.await_event("leave", 5, stopped, node=agent)
+    check((leave["member"], leave["reason"]) == ("two", "left"), leave.data)
 
 
 @case(seconds=40, timing=DEFAULTS)
