@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What asyncactor.hpp adds to the table of doc/library.md: a callback that throws, one that ends
+// What asyncactor.hpp adds to the rules of doc/library.md: a callback that throws, one that ends
 // its own object, objects that end in any order, and a refusal as an exception. Ends with 0 when
 // all is well.
 #include <asyncactor/asyncactor.hpp>

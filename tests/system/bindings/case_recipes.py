@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The recipes of doc/library.md: APScheduler under gunicorn, and a Node-RED flow."""
+"""The recipes for APScheduler under gunicorn (bindings/python/README.md) and for Node-RED (doc/library.md)."""
 import os
 import shutil
 import signal
