@@ -8,6 +8,7 @@ import os
 import random
 import re
 
+import api
 import manual
 from case_presence_pages import make_hosts
 from cases import case
@@ -247,3 +248,76 @@ def alerts_at_default_times(world: World) -> None:
     check(sum("Keeps leaving: pump0" in text for text in texts) == 1 and len(texts) <= 10, texts)
     check(phone.taken[-1]["names"] == ["pump1"], texts)
     world.note(f"{len(texts)} messages; the site after {site_seconds:.0f} s, and the death after {seconds:.0f} s")
+
+
+class Office:
+    """A `minimal` group of doc/beacons.md with a webhook, to which `monitor` has sent the first message."""
+
+    def __init__(self, world, **settings):
+        """Each keyword is a further host, with the lines that go to the top of its file."""
+        require_virtual_clock()
+        world.start_broker()
+        self.webhook = Webhook(world)
+        self.monitor, *self.hosts = make_hosts(world, self.webhook, "monitor", *settings)
+        self.add(self.monitor)
+        self.read = world.wait("the first message", 3 * MINUTE, lambda: len(self.webhook.taken))
+        for host in self.hosts:
+            self.add(host)
+        wait_until(now() + MINUTE)
+
+        for host in self.hosts:
+            file = host.dir / "etc/actord/actord.conf"
+            file.write_text(settings[host.name] + file.read_text())
+            asked = now()
+            if ask(host.agent, "reload")["result"] == "restarting":
+                host.agent.left_at.append(asked)
+        self.expect_alarms_until(now() + 2 * MINUTE)
+
+    @staticmethod
+    def add(host):
+        host.run(manual.block("beacons-start") + manual.block("beacons-minimal"))
+        host.write("etc/actord/actord.conf", manual.block("alert-phone"))
+        start(host)
+
+    def expect_alarms_until(self, time, *hosts):
+        """The webhook gets one alarm for each of these hosts, and nothing else."""
+        wait_until(time)
+        messages = self.webhook.taken[self.read :]
+        self.read += len(messages)
+        check([message["gone"] for message in messages] == [[host.name] for host in hosts], messages)
+
+
+@case(seconds=20, timing=DEFAULTS, slack=0.05)
+def short_keepalive_gives_a_quicker_alarm(world: World) -> None:
+    """Two hosts lose power together. The alarm about the one with the setting of doc/alerts.md comes within 75 s."""
+    office = Office(world, critical=manual.block("alert-critical"), ordinary="")
+    critical, ordinary = office.hosts
+
+    ordinary.agent.freeze()
+    lost = critical.agent.freeze()
+    office.expect_alarms_until(lost + 75 + SWEEP, critical)
+    office.expect_alarms_until(lost + 150)
+    office.expect_alarms_until(lost + 210 + SWEEP, ordinary)
+
+
+@case(seconds=20, timing=DEFAULTS, slack=0.05)
+def host_that_is_away_at_night_raises_no_alarm(world: World) -> None:
+    """With `away` of doc/alerts.md, a shutdown is no alarm. A crash is one, and so is a host that stays off."""
+    setting = manual.block("alert-away")
+    office = Office(world, till=setting, late=setting.replace("9h", "20m"))  # a whole night takes a minute of CPU time
+    till, late = office.hosts
+
+    stop(till)
+    stop(late)
+    evening = now()
+    office.expect_alarms_until(evening + 20 * MINUTE - AT_ONCE)
+    _, group = api.ask(office.monitor.socket, "/v1/groups/office")
+    (member,) = (member for member in group["members"] if member["name"] == "till")
+    check(abs(member["back_by"] - (evening + 9 * HOUR)) <= AT_ONCE, member)
+    members = ctl(office.monitor.agent, "members", "--all").stdout
+    check("till\tasleep" in members, members)
+
+    office.expect_alarms_until(evening + 21 * MINUTE, late)
+    start(till)
+    office.expect_alarms_until(now() + 2 * ALERT_INTERVAL)
+    office.expect_alarms_until(till.agent.kill() + ALERT_WAIT + AT_ONCE, till)
