@@ -101,6 +101,20 @@ void transport_watch_farewells(const struct actor_transport_ops *ops,
 #endif
 }
 
+uint64_t transport_lamport_time(const struct actor_transport_ops *ops,
+                                const struct actor_transport *transport)
+{
+#ifdef HAVE_SERF
+    if (ops == &transport_serf) {
+        return transport_serf_lamport_time(transport);
+    }
+#else
+    (void)ops;
+    (void)transport;
+#endif
+    return 0;
+}
+
 void transport_doubt_record(const struct actor_transport_ops *ops,
                             struct actor_transport *transport, const char *name)
 {

@@ -178,6 +178,66 @@ def farewell_serf(world: World) -> None:
     check_said(world, [first], "b", 0, "new", "left")
 
 
+def item_reader(source: socket.socket) -> messagepack.Reader:
+    def take(count: int) -> bytes:
+        data = source.recv(count, socket.MSG_WAITALL)
+        if len(data) < count:
+            raise EOFError
+        return data
+
+    return messagepack.Reader(take)
+
+
+class LateGreeter(Proxy):
+    """Between a node and its Serf agent. After a `left`, it delivers that sender's first `init` and `vers` again,
+    as events from just before the `left`."""
+
+    def __init__(self, port: int) -> None:
+        self.repeated: list[str] = []
+        super().__init__(port)
+
+    def forward(self, pair: Pair, source: socket.socket, sink: socket.socket) -> None:
+        if source is not self.pairs[0].broker:
+            super().forward(pair, source, sink)
+            return
+        reader, header, first = item_reader(source), None, {}
+        with contextlib.suppress(OSError, EOFError):
+            while True:
+                item = reader.item()
+                sink.sendall(messagepack.encode(item))
+                if "Payload" not in item:
+                    header = item
+                    continue
+                message = messagepack.decode(item["Payload"])
+                first.setdefault((message.get("node"), message["t"]), item)
+                if message.get("left"):
+                    self.repeated += ["vers", "init"]
+                    for kind in self.repeated:
+                        late = first[message["node"], kind] | {"LTime": item["LTime"] - 1}
+                        sink.sendall(messagepack.encode(header) + messagepack.encode(late))
+        pair.close()
+
+
+@case(seconds=20, long_lease=True, real_clock=SERF)
+def overtaken_greeting_serf(world: World) -> None:
+    """A node's `init` and `vers` arrive after its `left`, and are not taken for a return."""
+    agent = start_agents(world, "a").agents["a"]
+    greeter = LateGreeter(agent.rpc)
+    world.stack.callback(greeter.close)
+    world.urls = dict.fromkeys("bc", agent.url)
+    world.urls["a"] = agent.url.replace(f":{agent.rpc}", f":{greeter.server.getsockname()[1]}")
+    (first,) = world.group("a", "--never")
+    world.await_turns(1)
+    (second,) = world.group("b", "--never")
+    await_said(world, [first], "join", "new", "b", 0, TOLD)
+    second.terminate()
+    second.wait(3)
+    world.group("c", "--never")  # its events follow the late ones
+    await_said(world, [first], "join", "new", "c", 0, TOLD)
+    check(greeter.repeated, "no `left` has passed")
+    check_said(world, [first], "b", 0, "new", "left")
+
+
 class RequestRecorder(Proxy):
     """Between a node and its Serf agent. Records the bodies and headers of requests on the packets' connection."""
 
@@ -189,16 +249,9 @@ class RequestRecorder(Proxy):
         if source is not self.pairs[0].node:
             super().forward(pair, source, sink)
             return
-
-        def take(count: int) -> bytes:
-            data = source.recv(count, socket.MSG_WAITALL)
-            if len(data) < count:
-                raise EOFError
-            return data
-
         with contextlib.suppress(OSError, EOFError):
             while True:
-                self.items.append(messagepack.Reader(take).item())
+                self.items.append(item_reader(source).item())
                 sink.sendall(messagepack.encode(self.items[-1]))
         pair.close()
 

@@ -13,6 +13,7 @@
 #include "lib/link/link.h"
 #include "lib/link/send_window.h"
 #include "lib/recorder/recorder.h"
+#include "overtaken.h"
 #include "peer_events.h"
 #include "role_requests.h"
 #include "turn_report.h"
@@ -104,6 +105,7 @@ struct actor {
     struct turn_report turn;
     struct leader_watch leader_watch;
     struct lease_comparison lease_comparison;
+    struct overtaken overtaken;
     struct explain_log explain;
     actor_told_fn *on_told;
     void *told_context;

@@ -6,6 +6,7 @@
 #include "driver.h"
 #include "lib/link/packet.h"
 #include "sealed.h"
+#include "transports/transports.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -195,6 +196,25 @@ static void deliver(struct actor *actor, const struct received_packet *received)
     step_message(actor, received);
 }
 
+// Delivers the message that the transport is just passing on, unless its sender's `left` has
+// overtaken it (rule H1).
+static void deliver_unless_overtaken(struct actor *actor, const struct received_packet *received)
+{
+    const struct actor_link *link = actor->link;
+    const struct message *m = &link->message;
+    uint64_t lamport_time = transport_lamport_time(link->ops, link->transport);
+    if (lamport_time != 0) {
+        int64_t now_ns = clock_boottime_ns();
+        if (overtaken_is_outdated(&actor->overtaken, m, lamport_time, now_ns)) {
+            return;
+        }
+        if (m->type == MESSAGE_VERS && m->left) {
+            overtaken_note_left(&actor->overtaken, m, lamport_time, now_ns);
+        }
+    }
+    deliver(actor, received);
+}
+
 void receive_packet(struct link_group *handle, const char *channel, const void *bytes, size_t len)
 {
     struct actor *actor = actor_of(handle);
@@ -204,15 +224,17 @@ void receive_packet(struct link_group *handle, const char *channel, const void *
     }
     struct received_packet received = {.packet = bytes, .len = len, .is_view = is_view};
     if (actor->guard != NULL) {
-        bool is_due = sealed_receive(actor, channel, &received);
-        for (; is_due || sealed_release(actor, &received); is_due = false) {
+        if (sealed_receive(actor, channel, &received)) {
+            deliver_unless_overtaken(actor, &received);
+        }
+        while (sealed_release(actor, &received)) {
             deliver(actor, &received);
         }
         return;
     }
     enum drop drop = packet_decode(actor->link, &received, &actor->link->message);
     if (drop == DROP_NONE) {
-        deliver(actor, &received);
+        deliver_unless_overtaken(actor, &received);
     } else {
         driver_count_drop(actor, drop, 1);
     }
@@ -232,6 +254,8 @@ void receive_farewell(struct link_group *handle, const struct peer *peer)
                                  .params = params_default,
                                  .unready = true,
                                  .left = true};
+    overtaken_note_left(&actor->overtaken, &left, 0, clock_boottime_ns());
+
     uint8_t packet[MESSAGE_MAX_BYTES]; // for the flight recorder
     const struct received_packet received = {.packet = packet,
                                              .len = codec_encode(&left, packet, sizeof packet)};
