@@ -6,9 +6,9 @@
 #include "core/election/own_turn.h"
 #include "core/lease/lease_waits.h"
 #include "core/lease/standby.h"
-#include "core/lease/steady.h"
 #include "core/membership/doubt.h"
 #include "core/membership/node_cache.h"
+#include "core/steady/steady.h"
 #include "core/voting/voter.h"
 
 // --- Roles, times and members --------------------------------------------------------------------

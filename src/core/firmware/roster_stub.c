@@ -3,7 +3,6 @@
 // leader. They make the core a third smaller, by replacing roster.c, lease_query.c, lease/ and most
 // of membership/ in src/core.
 #include "core/base/lease_query.h"
-#include "core/lease/steady.h"
 #include "core/membership/absence.h"
 #include "core/membership/drain.h"
 #include "core/membership/index.h"
@@ -11,6 +10,7 @@
 #include "core/membership/ranks.h"
 #include "core/membership/view_timer.h"
 #include "core/roster.h"
+#include "core/steady/steady.h"
 
 #define UNUSED __attribute__((unused))
 

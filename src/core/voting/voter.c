@@ -3,15 +3,15 @@
 // of which voters are voting, and drives the witness and its test.
 #include "voter.h"
 
-#include "ballots.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
 #include "core/lease/candidates.h"
 #include "core/lease/renewal.h"
-#include "promise.h"
 #include "proof.h"
+#include "votes/ballots.h"
+#include "votes/promise.h"
 #include "witness.h"
 
 void voter_begin_step(struct engine *e)

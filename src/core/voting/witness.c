@@ -4,12 +4,12 @@
 // same client identifier there, so only one of them is connected at a time.
 #include "witness.h"
 
-#include "ballots.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "core/lease/candidates.h"
 #include "core/lease/lease_waits.h"
+#include "votes/ballots.h"
 
 #define FAILURE_NS (8 * VOTING_HOLD_NS) // longer than the pause between two tests
 #define REQUEST_NS (VOTING_HOLD_NS / 2) // a broker that hangs shows after this time and a lease

@@ -24,8 +24,8 @@
 //
 // failure_detector.h explains the flags of a node. Labels such as L3 name the rules of
 // doc/protocol/beacons.md.
-#ifndef CORE_LEASE_STEADY_H
-#define CORE_LEASE_STEADY_H
+#ifndef CORE_STEADY_STEADY_H
+#define CORE_STEADY_STEADY_H
 
 #include "core/base/engine_state.h"
 

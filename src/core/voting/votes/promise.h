@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // This voter's promise: the one process that has its vote, and for how long (rule U2).
-#ifndef CORE_VOTING_PROMISE_H
-#define CORE_VOTING_PROMISE_H
+#ifndef CORE_VOTING_VOTES_PROMISE_H
+#define CORE_VOTING_VOTES_PROMISE_H
 
 #include "core/base/engine_state.h"
 

@@ -19,22 +19,22 @@
 // which use the same messages.
 #include "steady.h"
 
-#include "candidates.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
+#include "core/lease/candidates.h"
+#include "core/lease/epoch.h"
+#include "core/lease/lease.h"
+#include "core/lease/lease_waits.h"
+#include "core/lease/renewal.h"
+#include "core/lease/standby.h"
 #include "core/membership/failure_detector.h"
 #include "core/membership/index.h"
 #include "core/membership/liveness.h"
 #include "core/membership/node_cache.h"
 #include "core/membership/silence.h"
 #include "core/voting/voter.h"
-#include "epoch.h"
-#include "lease.h"
-#include "lease_waits.h"
-#include "renewal.h"
-#include "standby.h"
 
 void steady_init(struct engine *e)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Counts the votes for this node's latest claims and heartbeats (rules U3, U8).
-#ifndef CORE_VOTING_BALLOTS_H
-#define CORE_VOTING_BALLOTS_H
+#ifndef CORE_VOTING_VOTES_BALLOTS_H
+#define CORE_VOTING_VOTES_BALLOTS_H
 
 #include "core/base/engine_state.h"
 
