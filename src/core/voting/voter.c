@@ -9,9 +9,9 @@
 #include "core/base/vers.h"
 #include "core/lease/candidates.h"
 #include "core/lease/renewal.h"
+#include "core/voting/votes/ballots.h"
+#include "core/voting/votes/promise.h"
 #include "proof.h"
-#include "votes/ballots.h"
-#include "votes/promise.h"
 #include "witness.h"
 
 void voter_begin_step(struct engine *e)

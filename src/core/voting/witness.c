@@ -9,7 +9,7 @@
 #include "core/base/predicates.h"
 #include "core/lease/candidates.h"
 #include "core/lease/lease_waits.h"
-#include "votes/ballots.h"
+#include "core/voting/votes/ballots.h"
 
 #define FAILURE_NS (8 * VOTING_HOLD_NS) // longer than the pause between two tests
 #define REQUEST_NS (VOTING_HOLD_NS / 2) // a broker that hangs shows after this time and a lease
