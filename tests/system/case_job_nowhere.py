@@ -171,6 +171,42 @@ def minimal_agent_leads_once_it_has_a_runner(world: World) -> None:
         check(once.returncode == expected and not once.stderr, once)
 
 
+def run_once(agent: Node) -> int:
+    return ctl(agent, "run", "--no-wait", "true").returncode
+
+
+def start_leader_and_standby(world: World) -> tuple[Node, Node]:
+    world.start_broker()
+    leader = start_agent(world, "x")
+    world.await_event("steady", 15, node=leader)
+    standby = start_agent(world, "y")
+    world.await_event("steady-ping", 15, node=standby)
+    wait_until(now() + 2 * DEFAULTS.cycle)
+    return leader, standby
+
+
+@case(seconds=240, timing=DEFAULTS)
+def first_cron_run_is_not_lost_if_the_standby_is_early(world: World) -> None:
+    """The leader's run comes a minute later, as with systemd's timers. The role also stays afterwards."""
+    leader, standby = start_leader_and_standby(world)
+    for _ in range(2):
+        check(run_once(standby) == 75, "the standby has run the job")
+        wait_until(now() + 60)
+        check(run_once(leader) == 0, "the job has run nowhere")
+    check(not world.events("unsteady"), "the role has moved")
+
+
+@case(seconds=180, timing=DEFAULTS)
+def cron_host_gets_the_role_from_a_leader_without_a_job(world: World) -> None:
+    """A further skipped run does not postpone that."""
+    _, standby = start_leader_and_standby(world)
+    check(run_once(standby) == 75, "the standby has run the job")
+    wait_until(now() + 60)
+    check(run_once(standby) == 75, "the role has moved too early")
+    world.await_event("steady", 35, node=standby)
+    check(run_once(standby) == 0, "the job has run nowhere")
+
+
 def set_hook(agent: Node, file: Path, event: str) -> None:
     file.write_text(f'on {{ event = {event}  exec = {{ "true" }} }}\n')
     done = ctl(agent, "reload")

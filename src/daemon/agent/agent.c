@@ -55,9 +55,14 @@ static bool is_barred_from_leading(const struct agent_group *group)
            actor_config_non_voter(group->settings->config, group->agent->settings->link) != NULL;
 }
 
+static bool has_job_of_runner(const struct agent_group *group)
+{
+    return group->departure.has_had_runner && group->request_ns == 0;
+}
+
 bool agent_group_is_never_implied(const struct agent_group *group)
 {
-    return group->settings->awaits_job && !group->departure.has_had_runner &&
+    return group->settings->awaits_job && !has_job_of_runner(group) &&
            !settings_has_job(group->agent->settings, group->settings);
 }
 
@@ -136,8 +141,7 @@ bool agent_group_has_job(const struct agent_group *group)
     if (is_barred_from_leading(group)) {
         return false;
     }
-    return group->departure.has_had_runner ||
-           settings_has_job(group->agent->settings, group->settings);
+    return has_job_of_runner(group) || settings_has_job(group->agent->settings, group->settings);
 }
 
 void agent_group_update_idleness(struct agent_group *group)

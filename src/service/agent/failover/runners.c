@@ -31,6 +31,9 @@ static const char query_prefix[] = "checks?", response_prefix[] = "checks=";
 
 #define REWRITE_NS (30 * NS_PER_S) // after a write to the state directory has failed
 
+// How far apart the hosts may start one period's run. systemd's timers differ by up to a minute.
+#define CRON_SKEW_NS (90 * NS_PER_S)
+
 enum { FAILURE_FORMAT = 1 };
 
 enum { HAND_OVER_GAPS = 7 }; // both timeouts of actor_hand_over_steady()
@@ -371,16 +374,27 @@ static void probe(const struct agent_group *group, bool follows_event, int64_t r
     }
 }
 
+// Ends the delay of delay_request() when it is due. Returns when to call again.
+static int64_t request_if_due(struct agent_group *group)
+{
+    if (group->request_ns != 0 && clock_boottime_ns() >= group->request_ns) {
+        group->request_ns = 0;
+        agent_group_update_idleness(group);
+    }
+    return group->request_ns != 0 ? group->request_ns : PLACEMENT_NEVER;
+}
+
 static void review(uv_timer_t *timer)
 {
     struct runners *runners = timer->data;
     int64_t next_ns = PLACEMENT_NEVER;
     for (struct agent_group *group = agent_next_group(runners->agent, NULL); group != NULL;
          group = agent_next_group(runners->agent, group)) {
+        const int64_t request_ns = request_if_due(group);
         probe(group, placer_of(group)->review_ns == 0, 0);
         step(group, (struct placer_input){PLACER_REVIEW,
                                           .members = actor_members(group->actor, NULL, NULL)});
-        next_ns = MIN(next_ns, placer_of(group)->review_ns);
+        next_ns = MIN(next_ns, MIN(request_ns, placer_of(group)->review_ns));
     }
     if (next_ns != PLACEMENT_NEVER && !uv_is_active((uv_handle_t *)timer)) {
         int64_t wait_ns = next_ns - clock_boottime_ns();
@@ -576,6 +590,18 @@ bool runners_await_successor(struct agent_group *group)
     return placer_awaits_successor(placer_of(group), &view);
 }
 
+// A leader without a job gives way as soon as this agent asks for the role. The leader's own first
+// `run --no-wait` may be about to come, and that period would then be skipped on all hosts.
+static void delay_request(struct agent_group *group, const struct runner_entry *runner)
+{
+    bool follows_leader = !group->departure.is_steady && agent_group_steady_leader(group) != NULL;
+    if (!runner->is_once || !follows_leader) {
+        group->request_ns = 0;
+    } else if (!group->departure.has_had_runner) {
+        group->request_ns = clock_boottime_ns() + CRON_SKEW_NS;
+    }
+}
+
 bool runners_add(struct agent_group *group, const struct runner_entry *runner)
 {
     char leader[65];
@@ -589,6 +615,7 @@ bool runners_add(struct agent_group *group, const struct runner_entry *runner)
     if (state_of(group) != NULL && !runner->is_once && !was_connected) {
         service_state_add_runner(&state_of(group)->service);
     }
+    delay_request(group, runner);
     agent_group_retain_lease(group, DEPARTURE_RUNNER);
     runners_set_obstacle(group, NULL);
     return true;
