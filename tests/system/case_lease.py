@@ -106,6 +106,21 @@ def lease_of_an_idle_leader_is_no_mistake(world: World) -> None:
         check("leases-differ" not in causes_of(agent) and not agent.said("has a lease of"), agent.log)
 
 
+@case(seconds=120, timing=DEFAULTS, slack=0.02)
+def agent_that_logs_all_events_raises_no_alarm(world: World) -> None:
+    """It has a hook on `*` and a shorter lease, and leads until a command has waited for its own lease."""
+    job = Job(world)
+    logger = start_agent(world, "logger", "--on", "*=true", groups=[job.group])
+    world.await_event("steady", 15, node=logger)
+    wait_until(now() + DEFAULTS.cycle)
+    job.start()
+    job.start()
+    job.await_start(START + 10)
+    wait_until(now() + 3 * (LINE_LEASE + AGENT_LEASE))
+    check(not logger.said(r"(failed|degraded) \("), logger.log)
+    check(ctl(logger, "check").returncode == 0, ctl(logger, "check"))
+
+
 @case(seconds=120, timing=DEFAULTS)
 def idle_agent_allows_for_the_longest_lease(world: World) -> None:
     """It does not call a failover a failure, but says `failed` without that allowance when no member can lead."""

@@ -136,12 +136,21 @@ void agent_group_set_disabled(struct agent_group *group, enum disable_reason rea
     }
 }
 
-bool agent_group_has_job(const struct agent_group *group)
+static bool asks_for_role(const struct agent_group *group)
 {
     if (is_barred_from_leading(group)) {
         return false;
     }
     return has_job_of_runner(group) || settings_has_job(group->agent->settings, group->settings);
+}
+
+bool agent_group_has_job(const struct agent_group *group)
+{
+    if (is_barred_from_leading(group)) {
+        return false;
+    }
+    return has_job_of_runner(group) ||
+           settings_has_explicit_job(group->agent->settings, group->settings);
 }
 
 void agent_group_update_idleness(struct agent_group *group)
@@ -150,7 +159,7 @@ void agent_group_update_idleness(struct agent_group *group)
         return;
     }
     actor_set_idle(group->actor, settings_is_idle(group->agent->settings, group->settings));
-    if (agent_group_has_job(group)) {
+    if (asks_for_role(group)) {
         actor_may_act(group->actor, ACTOR_ROLE_STEADY, 0); // asks for the role
     } else {
         actor_withdraw_request(group->actor);

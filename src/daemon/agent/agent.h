@@ -39,7 +39,8 @@ const struct health_check *agent_group_failing_check(const struct agent_group *g
 // Returns the name of the steady leader, or NULL if there is none or its lease has ended.
 const char *agent_group_steady_leader(const struct agent_group *group);
 
-// Whether this agent has a job in the group, for which it asks for the steady role.
+// Whether this agent is certainly a host of the group's job. One with only a hook on `*` asks for
+// the steady role too, but may merely log the events of a job that has another lease.
 bool agent_group_has_job(const struct agent_group *group);
 
 // Whether the operator has paused the group's service.

@@ -278,7 +278,8 @@ bool settings_read(struct settings *settings, int argc, char **argv,
     return diagnostics->count == 0;
 }
 
-bool settings_has_job(const struct settings *settings, const struct group_settings *group)
+static bool has_job(const struct settings *settings, const struct group_settings *group,
+                    bool counts_wildcard)
 {
     const uint64_t role_events = 1U << ACTOR_EVENT_STEADY | 1U << ACTOR_EVENT_UNSTEADY;
     if (settings->command != NULL) {
@@ -291,8 +292,7 @@ bool settings_has_job(const struct settings *settings, const struct group_settin
         return true;
     }
     for (int i = 0; i < group->hook_count && !group->never_leads; i++) {
-        // A hook on `*` may only log, which is no reason for a minimal agent to lead.
-        if (group->awaits_job && hook_spec_is_wildcard(group->hooks[i].events)) {
+        if (!counts_wildcard && hook_spec_is_wildcard(group->hooks[i].events)) {
             continue;
         }
         if ((group->hooks[i].events & role_events) != 0) {
@@ -300,6 +300,17 @@ bool settings_has_job(const struct settings *settings, const struct group_settin
         }
     }
     return false;
+}
+
+bool settings_has_job(const struct settings *settings, const struct group_settings *group)
+{
+    // A hook on `*` may only log, which is no reason for a minimal agent to lead.
+    return has_job(settings, group, !group->awaits_job);
+}
+
+bool settings_has_explicit_job(const struct settings *settings, const struct group_settings *group)
+{
+    return has_job(settings, group, false);
 }
 
 bool settings_never_leads(const struct settings *settings, const struct group_settings *group)

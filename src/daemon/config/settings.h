@@ -146,6 +146,8 @@ bool settings_has_work(const struct settings *settings);
 
 // Whether the group has a command, a service, shards, or a hook on the steady role.
 bool settings_has_job(const struct settings *settings, const struct group_settings *group);
+// The same without hooks on `*`, which may only log.
+bool settings_has_explicit_job(const struct settings *settings, const struct group_settings *group);
 
 // Whether the group has `never`, or lacks the job that the profile minimal needs for leading.
 bool settings_never_leads(const struct settings *settings, const struct group_settings *group);

@@ -358,7 +358,7 @@ static void collect_voting(struct collected_facts *collected, const struct agent
 static void collect_leases(struct facts *facts, const struct agent_group *group)
 {
     int64_t leader_ns = actor_unequal_lease(group->actor);
-    if (leader_ns == 0 || facts->leader == NULL) {
+    if (leader_ns == 0 || facts->leader == NULL || !agent_group_has_job(group)) {
         return;
     }
     causes_add(&facts->reported, CAUSE_LEASES_DIFFER,
