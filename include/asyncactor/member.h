@@ -48,14 +48,15 @@ struct actor_callbacks {
     // A station is unhealthy while actor_alive() has not been called for this many seconds. 0:
     // never.
     double alive_within;
-    // The steady leader's lease in seconds, after which a silent leader is replaced: 3 to 23 at the
-    // default cycle. A shorter lease sends more heartbeats. 0: 10 s, or the longest with `minimal`.
+    // The steady leader's lease in seconds: 3 to 23 at the default cycle. The first start and a
+    // takeover after a crash wait for it, and a shorter lease sends more heartbeats. 0: 10 s, or
+    // the longest with `minimal`.
     double lease;
     // This node has left the group for good, because another process has its name. The library
     // closes the connection, and calls no other callback of the group afterwards. End the program
     // with a failure, so that its service manager tries again, or call actor_leave() elsewhere.
     void (*ended)(void *context, const char *cause);
-    // This node never becomes the steady leader. Set it in a program that only watches.
+    // This node never becomes the steady leader, even if no other node asks for the role.
     bool never;
 };
 

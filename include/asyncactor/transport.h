@@ -211,8 +211,8 @@ enum actor_tls_state actor_witness_tls_state(const struct actor *actor, char *te
 // library allocates this struct. For each flag, false is the cautious value.
 struct actor_transport_info {
     const struct actor_transport_ops *ops;
-    // The transport reports at once that a node's process has died, so a failover need not wait for
-    // the lease to expire.
+    // The transport reports at once that a node's process has died, so its leave and the next turn
+    // need not wait for a timeout. A steady leader's successor still waits for the lease.
     bool detects_crashes;
     // A lost packet does not delay later ones, as it does over TCP, so a shorter gap is enough.
     bool is_datagram;

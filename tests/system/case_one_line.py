@@ -200,7 +200,7 @@ def line_log_is_short_and_fits(world: World) -> None:
     wait_until(now() + 120)
     check(len(standby.log) <= 6 and not standby.output.read_text(), standby.log)
     standby.kill()
-    world.wait("advice", 60, lambda: leader.said("no-standby.*the same actord line"))
+    world.wait("advice", 60, lambda: leader.said("no-standby.*the command under actord on another host"))
     check(not leader.said("systemctl|journalctl"), leader.log)
 
 

@@ -138,7 +138,7 @@ static void warn_of_container(const struct settings *settings)
         if (strcmp(find_program(settings->command), clients[i]) == 0) {
             diagnostics_add(&settings->raw_values->warnings, "the command",
                             "actord can kill %s but not its container, which may then run on two "
-                            "hosts; run this line inside the container, or declare a service with "
+                            "hosts; run actord inside the container, or declare a service with "
                             "`container`",
                             clients[i]);
         }

@@ -471,8 +471,8 @@ const struct option_def options_table[] = {
      .type = TEXT,
      .is_per_group = true,
      .argument = "FILE",
-     .help = "keep a line \"IP NAME\" in FILE for each present member, in place of other lines for "
-             "that name; also as --hosts FILE",
+     .help = "keep a line \"IP NAME\" for each present member in a marked section of FILE; "
+             "also as --hosts FILE",
      .field = GROUP_FIELD(hosts_file),
      .set_value = option_require_path},
     {.name = "forget",

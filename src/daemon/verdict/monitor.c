@@ -86,7 +86,8 @@ const char *monitor_sentence(const struct agent_group *group, enum cause cause)
 static const char *remedy_for_job(const char *remedy)
 {
     if (strstr(remedy, "systemctl") != NULL) {
-        return "run the same actord line on another host, or check that it runs and is connected "
+        return "run the command under actord on another host, or check that it runs and is "
+               "connected "
                "there; for a host that is gone for good, run `actorctl forget NAME`";
     }
     if (strstr(remedy, "journalctl") != NULL) {

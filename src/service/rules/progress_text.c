@@ -39,9 +39,8 @@ static const char *const texts[][2] = {
     [PROGRESS_MODE_LOST] = {"this host could not read its stored order, and reaches no host that "
                             "knows it; --force proceeds anyway"},
     [PROGRESS_WRONG_MODE] = {"the service is"},
-    [PROGRESS_UNPAUSABLE] =
-        {"a pause needs `actorctl serve` of this release as the only runner on ",
-         "; otherwise use `actorctl stop`"},
+    [PROGRESS_UNPAUSABLE] = {"a pause needs `actorctl serve` as the only runner on ",
+                             "; otherwise use `actorctl stop`"},
     [PROGRESS_IMMOVABLE] =
         {"shards run on all hosts; `actorctl disable --node NODE` moves those of one"},
     [PROGRESS_NO_LEADER] = {"no host leads; see `actorctl status`"},
@@ -82,7 +81,7 @@ static void add_detail(const struct progress_facts *facts, char text[SENTENCE_BY
     } else if (progress == PROGRESS_SERVICE_FAILED) {
         sentence_add(text, " ",
                      "(%s), so the group tries another host; read the log of actord-serve, or of "
-                     "the line, there",
+                     "actord with a command, there",
                      op->failure[0] != '\0' ? op->failure : "see `actorctl history`");
     } else if (progress == PROGRESS_UNABLE) {
         sentence_add(text, "", ": ");

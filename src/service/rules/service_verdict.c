@@ -283,8 +283,8 @@ static void assess_name(const struct service_facts *service, struct causes *caus
     bool runs_shards = service->shards > 0 && !service->has_left_shards;
     if (service->group->shares_name && (service->hosts[0].wants_service || runs_shards)) {
         causes_add(causes, CAUSE_NAME_SHARED,
-                   "a process of another group also has the name %s, and its end can stop the "
-                   "service here",
+                   "a process of another group also has the name %s, and its end counts as "
+                   "that of this host",
                    service->hosts[0].name);
     }
 }

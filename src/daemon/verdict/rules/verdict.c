@@ -112,7 +112,7 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
          "service also `actorctl reload`)"},
     [CAUSE_MODE_DIFFERS] =
         {"mode-differs", LEVEL_DEGRADED, false,
-         "upgrade that host, or repair its state directory; see `journalctl -u actord` there"},
+         "check that host's agent and state directory; see `journalctl -u actord` there"},
     [CAUSE_ORDER_LATE] =
         {"order-late", LEVEL_DEGRADED, true,
          "end the order with `actorctl start` or `resume`, or confirm it by giving it again"},
