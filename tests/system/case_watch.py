@@ -174,7 +174,7 @@ def watch_takes_prefix_and_names(world):
     await_states(world, agent.socket, {**batteries, "relay": "offline", "fan": "offline"}, "home")
     retain(tap, {"tele/fan/LWT": "Online", "tele/plug/LWT": "dead"})
     world.await_word(agent, "fan is below two prefixes")
-    world.await_word(agent, "'dead' on tele/plug/LWT -> it counts neither")
+    world.await_word(agent, "'dead' on tele/plug/LWT -> it does not count as a will")
     check("tele/plug/LWT: dead" in ctl(agent, "stations", "--watches").stdout, "the payload is not listed")
     retain(tap, {"tele/home/cellar/pump/LWT": "Online"})
     world.await_word(agent, "tele/home/cellar/pump/LWT is deeper than the family tasmota expects")
