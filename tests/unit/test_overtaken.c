@@ -24,7 +24,7 @@ static void note_left(const char *name, uint64_t lamport_time)
 static bool is_outdated(struct message m, uint64_t lamport_time)
 {
     m.node = name_of("b");
-    return overtaken_is_outdated(&overtaken, &m, lamport_time, 2 * NS_PER_S);
+    return overtaken_is_outdated(&overtaken, &m, lamport_time, 0, 2 * NS_PER_S);
 }
 
 static const struct message *const greetings[] = {
@@ -56,6 +56,7 @@ TEST(other_messages_are_kept)
     const struct message *const kept[] = {
         &(struct message){.type = MESSAGE_VERS, .nonce = NONCE + 2},
         &(struct message){.type = MESSAGE_VERS, .nonce = NONCE, .left = true},
+        &(struct message){.type = MESSAGE_VERS, .nonce = NONCE, .params.version = 1},
         &(struct message){.type = MESSAGE_RELEASE, .nonce = NONCE, .epoch = 5},
         &(struct message){.type = MESSAGE_RELEASE, .nonce = NONCE, .lease.to = 9},
         &(struct message){.type = MESSAGE_BEAT, .nonce = NONCE, .epoch = 5},
@@ -71,5 +72,5 @@ TEST(departure_is_forgotten_after_3_s)
 {
     note_left("b", LEFT_TIME);
     const struct message init = {.type = MESSAGE_INIT, .node = name_of("b")};
-    ck_assert(!overtaken_is_outdated(&overtaken, &init, 1, 3 * NS_PER_S));
+    ck_assert(!overtaken_is_outdated(&overtaken, &init, 1, 0, 3 * NS_PER_S));
 }

@@ -17,13 +17,17 @@ void overtaken_note_left(struct overtaken *overtaken, const struct message *left
     overtaken->next = (overtaken->next + 1) % OVERTAKEN_DEPARTURES;
 }
 
-static bool only_announces(const struct message *m)
+static bool only_announces(const struct message *m, int64_t params_version)
 {
     // A `release` without an epoch is a member's heartbeat (rule H5), unless it is a vote.
     if (m->type == MESSAGE_RELEASE) {
         return m->epoch == 0 && !message_is_vote(m);
     }
-    return m->type == MESSAGE_INIT || (m->type == MESSAGE_VERS && !m->left);
+    // A `vers` may bring parameters that were set just before the sender stopped.
+    if (m->type == MESSAGE_VERS) {
+        return !m->left && m->params.version <= params_version;
+    }
+    return m->type == MESSAGE_INIT;
 }
 
 static bool precedes(const struct message *m, uint64_t lamport_time,
@@ -42,9 +46,9 @@ static bool precedes(const struct message *m, uint64_t lamport_time,
 }
 
 bool overtaken_is_outdated(const struct overtaken *overtaken, const struct message *m,
-                           uint64_t lamport_time, int64_t now_ns)
+                           uint64_t lamport_time, int64_t params_version, int64_t now_ns)
 {
-    if (!only_announces(m)) {
+    if (!only_announces(m, params_version)) {
         return false;
     }
     uint64_t hash = name_hash(m->node);

@@ -26,7 +26,8 @@ void overtaken_note_left(struct overtaken *overtaken, const struct message *left
 
 // Whether the message only announces its sender, and was sent before a recorded `left`. Messages
 // about roles and those of the application never count, because they still have to take effect.
+// Nor does a `vers` with parameters above this node's `params_version`.
 bool overtaken_is_outdated(const struct overtaken *overtaken, const struct message *m,
-                           uint64_t lamport_time, int64_t now_ns);
+                           uint64_t lamport_time, int64_t params_version, int64_t now_ns);
 
 #endif

@@ -205,7 +205,8 @@ static void deliver_unless_overtaken(struct actor *actor, const struct received_
     uint64_t lamport_time = transport_lamport_time(link->ops, link->transport);
     if (lamport_time != 0) {
         int64_t now_ns = clock_boottime_ns();
-        if (overtaken_is_outdated(&actor->overtaken, m, lamport_time, now_ns)) {
+        int64_t version = engine_params(actor->engine)->version;
+        if (overtaken_is_outdated(&actor->overtaken, m, lamport_time, version, now_ns)) {
             return;
         }
         if (m->type == MESSAGE_VERS && m->left) {
