@@ -156,7 +156,8 @@ def authorities_of_service_check(world: World) -> None:
     world.wait("two checks", 30, lambda: len(root.hook.told) >= 2)
     groups = (root.path / "tmp/groups").read_text().split()
     check(groups == ["33", "44"], groups)
-    root.stop(serve)
+    serve.terminate()
+    check(serve.wait(10) == 0, serve.log)
 
 
 @case(seconds=15)
