@@ -988,7 +988,8 @@ CASE("T: calm");
 
 TEST(every_change_reaches_the_topic, .first = CALM)
 {
-    static const uint64_t hard_seeds[] = {11399, 101703, 102133, 102713, 111609, 112623, 113342};
+    static const uint64_t hard_seeds[] = {11399,  101703, 102133, 102713,
+                                          111609, 112623, 113342, 201568};
     const uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 100);
     totals.events = totals.repeats = 0;
     for (uint64_t seed = first; seed < first + seeds; seed++) {

@@ -393,6 +393,18 @@ TEST(count_stands_for_events_whose_rows_were_lost)
     ck_assert_str_eq(world.topic, "a-x a+x a-x ");
 }
 
+TEST(completed_claim_covers_only_its_own_change_whatever_the_count)
+{
+    start_pair(true, true);
+    show("x", NAME_LEFT);
+    run(1);
+    register_find(&a->members.names, "x")->row.topic.count += 2; // as if b had started without files
+    see(b, "x", NAME_NEW);
+    see(b, "x", NAME_LEFT);
+    run(TIMEOUT_GAPS - 1);
+    ck_assert_str_eq(world.topic, "a-x a+x a-x ");
+}
+
 CASE("T6: loser");
 
 TEST(claim_of_a_published_event_gets_the_row)

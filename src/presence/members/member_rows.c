@@ -61,6 +61,12 @@ bool changes_is_covered(const struct register_entry *entry, const struct observe
 static void cover_lost_events(struct member_register *m, const struct register_entry *entry,
                               const struct topic_end *topic)
 {
+    // No event lies between the row's last one and its event claim. The numbers can still differ,
+    // because an agent without files counts from 0.
+    if (topic->made_ms == entry->row.topic.claim.made_ms) {
+        return;
+    }
+
     for (int64_t lost = (int64_t)topic->count - entry->row.topic.count - 1; lost > 0; lost--) {
         const int at = changes_find(m, entry->key);
         if (at < 0 || m->changes[at].time.ms > topic->made_ms) {
