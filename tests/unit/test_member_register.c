@@ -990,23 +990,25 @@ TEST(last_agent_publishes_each_change_of_a_member_at_its_stop, .loops = 2)
 
 CASE("T6: exchange");
 
-TEST(row_that_loses_gets_the_winner_unless_another_agent_sends_it, .loops = 4)
+TEST(row_that_loses_gets_the_winner_unless_another_agent_sends_it, .loops = 5)
 {
     settle();
     if (_i > 0) {
         add_agent("a", PUBLISHER);
     }
-    const struct wire_row winner = {"x", .row = entry_of("x")->row};
+    // In the last loop, the other agent's copy is unconfirmed, and so does not replace this one's.
+    const struct wire_row winner = {"x", .row = entry_of("x")->row, .is_confirmed = _i != 4};
     struct wire_row loser = winner;
     loser.row.serial--;
     receive_row(loser);
-    if (_i == 2) {
+    if (_i == 2 || _i == 4) {
         receive_row(winner);
     } else if (_i == 3) {
         run(GAP / 2);
         receive("a", PUBLISHER, HAS_MORE, ITEM_TYPES, seen.digest, 0);
     }
-    ck_assert_int_eq(wait_for(&seen.rows_of_x), ((int[]){0, 3 * GAP / 4, NEVER, 3 * GAP / 4})[_i]);
+    static const int waits[] = {0, 3 * GAP / 4, NEVER, 3 * GAP / 4, 3 * GAP / 4};
+    ck_assert_int_eq(wait_for(&seen.rows_of_x), waits[_i]);
 }
 
 // The agent "a" ranks first, so "m" would send the winner only after 3/4 gap.

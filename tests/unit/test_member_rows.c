@@ -418,6 +418,20 @@ TEST(claim_of_a_published_event_gets_the_row)
     ck_assert_str_eq(world.topic, "a-x ");
 }
 
+CASE("T6: copy");
+
+TEST(newcomer_gets_confirmed_rows_although_the_first_agent_has_none)
+{
+    start_pair(true, true);
+    a->members.facts.is_stored = false;
+    reconnect(a);
+    run(2 * TIMEOUT_GAPS);
+    start(c, true);
+    see(c, "x", NAME_NEW);
+    run(2 * TIMEOUT_GAPS);
+    ck_assert_str_eq(world.topic, "a+c ");
+}
+
 CASE("T6: digest");
 
 TEST(digest_repairs_a_lost_removal_and_then_becomes_rare)

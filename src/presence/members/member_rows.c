@@ -396,6 +396,13 @@ static bool may_be_stale(const struct member_register *m)
     return m->facts.now.ns < m->thawed_ns + m->facts.gap_ns / QUEUE_READS_PER_GAP;
 }
 
+// Rule T6: whether another agent's copy of the same row makes it needless to send this agent's.
+static bool replaces_own_copy(const struct register_entry *entry, const struct wire_row *wire)
+{
+    // An agent without files publishes the event of an unconfirmed row again (rule T8).
+    return wire->is_confirmed || !entry->member.is_confirmed;
+}
+
 void rows_take(struct member_register *m, const struct wire_row *wire)
 {
     struct register_entry *entry = rows_admit(m, wire->name);
@@ -429,9 +436,9 @@ void rows_take(struct member_register *m, const struct wire_row *wire)
         follow_state(m, entry, wire->age_s);
     }
     // Rule T6: the sender of a row that loses gets the winner, but only from one agent.
-    if (is_same && !member_absence_is_news(&row, &wire->row)) {
-        register_clear_pending(&m->names, entry, PENDING_SHARE);
-    } else {
+    if (!is_same || member_absence_is_news(&row, &wire->row)) {
         rows_share(m, entry, agents_response_ns(m));
+    } else if (replaces_own_copy(entry, wire)) {
+        register_clear_pending(&m->names, entry, PENDING_SHARE);
     }
 }
