@@ -321,3 +321,26 @@ def host_that_is_away_at_night_raises_no_alarm(world: World) -> None:
     start(till)
     office.expect_alarms_until(now() + 2 * ALERT_INTERVAL)
     office.expect_alarms_until(till.agent.kill() + ALERT_WAIT + AT_ONCE, till)
+
+
+@case(seconds=20, timing=DEFAULTS, slack=0.05)
+def sleep_outlasts_a_restart_of_the_only_agent(world: World) -> None:
+    """The first host to return raises no alarm about one that stopped after it. That alarm comes when it is due."""
+    setting = manual.block("alert-away").replace("9h", "20m")
+    office = Office(world, early=setting, late=setting)
+    early, late = office.hosts
+
+    stop(early)
+    office.expect_alarms_until(now() + MINUTE)
+    stop(late)
+    evening = now()
+    office.expect_alarms_until(evening + 10 * MINUTE)
+    stop(office.monitor)
+    start(office.monitor)
+    office.expect_alarms_until(now() + MINUTE)
+    start(early)
+    office.expect_alarms_until(evening + 20 * MINUTE - AT_ONCE)
+    members = ctl(early.agent, "members", "--all").stdout
+    check("late\tasleep" in members, members)
+
+    office.expect_alarms_until(evening + 27 * MINUTE, late)

@@ -27,7 +27,7 @@ static struct agent {
 static struct agent *const a = &agents[0], *const b = &agents[1], *const c = &agents[2];
 
 static struct {
-    int64_t now_ns;
+    int64_t now_ns, clock_error_ms;
     int count;
     struct {
         struct agent *sender;
@@ -80,6 +80,7 @@ static void step(struct agent *agent, struct member_input input)
 {
     struct member_facts *facts = &agent->members.facts;
     facts->now = (struct register_time){world.now_ns, EPOCH_MS + world.now_ns / NS_PER_MS};
+    facts->now.ms += world.clock_error_ms;
     facts->acked_request_ns = world.now_ns;
     member_register_step(&agent->members, &input);
 }
@@ -275,6 +276,113 @@ TEST(isolated_agent_without_a_topic_causes_no_event)
     ck_assert_int_eq(row_of(b, "x")->since_ms, since_ms);
 }
 
+CASE("T1: sleep");
+
+enum { SLEEP_GAPS = 100 };
+
+// Returns x's row with that state, which begins now.
+static struct register_row x_becomes(enum name_state state)
+{
+    struct register_row row = *row_of(a, "x");
+    row.state = state;
+    row.since_ms = row.seen_ms = EPOCH_MS + world.now_ns / NS_PER_MS;
+    row.for_s = state == NAME_ASLEEP ? SLEEP_GAPS : 0;
+    return row;
+}
+
+// The new engine does not know x, so the agent has only that row from its files.
+static void restart_with_x(struct agent *agent, struct register_row row)
+{
+    start(agent, true);
+    register_restore(&agent->members.names, "x", &row, agent->members.facts.now);
+    reconnect(agent);
+}
+
+// Checks that x gets its leave after that time, give or take a gap.
+static void expect_leave_of_x(int gaps)
+{
+    run(gaps - 1);
+    ck_assert_ptr_null(strstr(world.topic, "-x"));
+    run(2);
+    ck_assert_ptr_nonnull(strstr(world.topic, "-x"));
+}
+
+TEST(restart_does_not_lengthen_a_sleep)
+{
+    start_pair(true, true);
+    const struct register_row asleep = x_becomes(NAME_ASLEEP);
+    b->is_running = false;
+    world.now_ns += SLEEP_GAPS / 2 * GAP_NS;
+    restart_with_x(a, asleep);
+    expect_leave_of_x(SLEEP_GAPS / 2 + TIMEOUT_GAPS);
+}
+
+TEST(sleep_counts_again_if_it_has_ended_unseen_or_the_clock_is_set_back, .loops = 2)
+{
+    start_pair(true, true);
+    struct register_row asleep = x_becomes(NAME_ASLEEP);
+    asleep.seen_ms += (_i == 0 ? -1 : 1) * 2 * SLEEP_GAPS * MS_PER_S;
+    b->is_running = false;
+    restart_with_x(a, asleep);
+    run(SLEEP_GAPS / 2);
+    expect_leave_of_x(SLEEP_GAPS / 2 + TIMEOUT_GAPS);
+}
+
+TEST(clock_that_is_ahead_at_the_start_does_not_shorten_a_sleep)
+{
+    start_pair(true, true);
+    const struct register_row asleep = x_becomes(NAME_ASLEEP);
+    b->is_running = false;
+    world.clock_error_ms = SLEEP_GAPS / 2 * MS_PER_S;
+    restart_with_x(a, asleep);
+    run(1);
+    world.clock_error_ms = 0;
+    expect_leave_of_x(SLEEP_GAPS - 1 + TIMEOUT_GAPS);
+}
+
+// The agent with the sleep starts first, or last.
+TEST(agent_learns_of_a_sleep_from_the_files_of_another, .loops = 2)
+{
+    start_pair(true, true);
+    const struct register_row awake = x_becomes(NAME_ONLINE);
+    run(1);
+    const struct register_row asleep = x_becomes(NAME_ASLEEP);
+    a->is_running = b->is_running = false;
+    restart_with_x(_i == 0 ? b : a, _i == 0 ? asleep : awake);
+    run(3);
+    restart_with_x(_i == 0 ? a : b, _i == 0 ? awake : asleep);
+    run(SLEEP_GAPS / 2 - 3);
+    ck_assert_int_eq(row_of(a, "x")->state, NAME_ASLEEP);
+    expect_leave_of_x(SLEEP_GAPS / 2 + TIMEOUT_GAPS);
+}
+
+TEST(copy_without_the_sleep_does_not_replace_the_row_with_it)
+{
+    start_pair(true, true);
+    const struct register_row awake = x_becomes(NAME_ONLINE);
+    run(1);
+    restart_with_x(b, x_becomes(NAME_ASLEEP));
+    run(3);
+    restart_with_x(a, awake);
+    register_mark_pending(&a->members.names, register_find(&a->members.names, "x"), PENDING_SHARE);
+    a->members.exchange.share_ns = a->members.exchange.digest_ns; // just after its request
+    run(3);
+    ck_assert_int_eq(row_of(a, "x")->state, NAME_ASLEEP);
+}
+
+// The waking is in the observation, or after a crash only in the row.
+TEST(old_sleep_hides_no_death, .loops = 2)
+{
+    start_pair(true, true);
+    const struct register_row before = *row_of(a, "x"), asleep = x_becomes(NAME_ASLEEP);
+    run(1);
+    const struct register_row awake = x_becomes(NAME_ONLINE);
+    restart_with_x(a, _i == 0 ? before : awake);
+    register_find(&a->members.names, "x")->observed.seen_ms = _i == 0 ? awake.seen_ms : 0;
+    restart_with_x(b, asleep);
+    expect_leave_of_x(TIMEOUT_GAPS);
+}
+
 CASE("T1: dropped");
 
 TEST(name_that_one_agent_drops_stays_on_another)
@@ -398,7 +506,8 @@ TEST(completed_claim_covers_only_its_own_change_whatever_the_count)
     start_pair(true, true);
     show("x", NAME_LEFT);
     run(1);
-    register_find(&a->members.names, "x")->row.topic.count += 2; // as if b had started without files
+    register_find(&a->members.names, "x")->row.topic.count +=
+        2; // as if b had started without files
     see(b, "x", NAME_NEW);
     see(b, "x", NAME_LEFT);
     run(TIMEOUT_GAPS - 1);

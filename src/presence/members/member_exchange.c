@@ -117,6 +117,16 @@ static void share_differences(struct member_register *m, const uint8_t *own, con
     }
 }
 
+// Rule T1: a sleep keeps the row's serial, so the digest does not show who has missed it.
+static void share_sleeps(struct member_register *m)
+{
+    FOR_ENTRIES (entry, &m->names) {
+        if (entry->row.state == NAME_ASLEEP) {
+            rows_share(m, entry, agents_response_ns(m));
+        }
+    }
+}
+
 static void on_digest(struct member_register *m, const uint8_t *other, bool is_request,
                       bool is_complete)
 {
@@ -136,6 +146,9 @@ static void on_digest(struct member_register *m, const uint8_t *other, bool is_r
         // The response lets the requester find the rows that this agent lacks. A response gets no
         // response in turn.
         m->exchange.is_response_pending |= is_request;
+    }
+    if (is_request) {
+        share_sleeps(m);
     }
     if (m->exchange.is_response_pending) {
         rows_share(m, NULL, agents_response_ns(m));
@@ -327,6 +340,7 @@ int64_t member_exchange_run(struct member_register *m)
         add_digest(m, &message, TLV_REQUEST);
         send_message(m, &message, false);
         postpone_digest(m);
+        share_sleeps(m); // this agent may have missed the request of one that has started sooner
     }
     if (now_ns >= share_ns(m)) {
         share(m);

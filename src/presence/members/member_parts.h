@@ -60,6 +60,19 @@ void member_absence_merge(const struct member_register *m, const struct register
 // Whether `row`, which has the same state as `other`, knows more about the absences.
 bool member_absence_is_news(const struct register_row *row, const struct register_row *other);
 
+// --- member_sleep.c ---
+
+// Returns how much longer the member may sleep, or 0 if it was awake when it was last observed.
+int64_t member_sleep_wait_ns(const struct member_register *m, const struct observation *observed);
+
+// Postpones a pending leave that is due although the member's sleep still lasts.
+void member_sleep_review(const struct member_register *m, struct register_entry *entry);
+
+// Observes the sleep in another agent's row, if this agent has missed its beginning. The entry's
+// row is the merge of `old` and `other`. Returns whether the observation has changed.
+bool member_sleep_learn(struct member_register *m, struct register_entry *entry,
+                        const struct register_row *old, const struct register_row *other);
+
 // --- member_rows.c ---
 
 void rows_set(struct member_register *m, struct register_entry *entry, struct register_row row);
@@ -85,6 +98,9 @@ bool rows_will_agree(const struct member_register *m, const struct register_entr
 
 // Writes the change of rows_submit() into the row, if there is one.
 void rows_adopt(struct member_register *m, struct register_entry *entry);
+
+// Writes the observed sleep or waking into the row. Neither is an event.
+void rows_copy_sleep(struct member_register *m, struct register_entry *entry);
 
 // Removes an offline name on all agents. Returns false if it is not offline.
 bool rows_forget(struct member_register *m, struct register_entry *entry);

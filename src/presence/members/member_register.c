@@ -182,15 +182,11 @@ static void on_leave(struct member_register *m, struct register_entry *entry,
 // Sleeping and waking change the row without an event.
 static void copy_sleep(struct member_register *m, struct register_entry *entry)
 {
-    struct register_row row = entry->row;
-    if (!entry->observed.is_present || !name_is_joined(row.state)) {
+    if (!entry->observed.is_present || !name_is_joined(entry->row.state)) {
         return;
     }
-    if (row.state != entry->observed.state) {
-        row.state = entry->observed.state;
-        row.since_ms = row.seen_ms = entry->observed.seen_ms;
-        row.for_s = entry->observed.for_s;
-        rows_set(m, entry, row);
+    if (entry->row.state != entry->observed.state) {
+        rows_copy_sleep(m, entry);
     }
 }
 
@@ -239,7 +235,7 @@ static void grant_grace(const struct member_register *m, struct register_entry *
     if (observed->reason == NAME_LOST) {
         observed->reason = NAME_EXPIRED;
     }
-    register_grant_grace(observed, full_ns + observed->for_s * NS_PER_S, outage_ns);
+    register_grant_grace(observed, full_ns + member_sleep_wait_ns(m, observed), outage_ns);
 }
 
 // This agent may have missed rows, and the broker may have lost its messages.
@@ -491,6 +487,7 @@ static void drop_old(struct member_register *m)
 static int64_t review(struct member_register *m, struct register_entry *entry)
 {
     if (is_leave_pending(entry)) {
+        member_sleep_review(m, entry);
         return review_pending_leave(m, entry);
     }
     copy_sleep(m, entry);

@@ -100,7 +100,7 @@ struct topic_end topic_acknowledge(const struct topic_end *topic, const struct e
 // --- The state -----------------------------------------------------------------------------------
 
 // Returns a number by which the later of two states is the greater. Sleeping, and dropping a name
-// after the time `forget`, are local and leave this number unchanged.
+// after the time `forget`, leave this number unchanged.
 static uint64_t state_order_of(const struct register_row *row)
 {
     if (row->state == NAME_UNKNOWN) {

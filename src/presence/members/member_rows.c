@@ -249,6 +249,15 @@ void rows_adopt(struct member_register *m, struct register_entry *entry)
     rows_set(m, entry, row);
 }
 
+void rows_copy_sleep(struct member_register *m, struct register_entry *entry)
+{
+    struct register_row row = entry->row;
+    row.state = entry->observed.state;
+    row.since_ms = row.seen_ms = entry->observed.seen_ms;
+    row.for_s = entry->observed.for_s;
+    rows_set(m, entry, row);
+}
+
 bool rows_forget(struct member_register *m, struct register_entry *entry)
 {
     if (entry->observed.state != NAME_OFFLINE) {
@@ -399,6 +408,10 @@ static bool may_be_stale(const struct member_register *m)
 // Rule T6: whether another agent's copy of the same row makes it needless to send this agent's.
 static bool replaces_own_copy(const struct register_entry *entry, const struct wire_row *wire)
 {
+    // The copy is older than the sleep, which keeps the serial (rule T1).
+    if (entry->row.state == NAME_ASLEEP && wire->row.seen_ms < entry->row.seen_ms) {
+        return false;
+    }
     // An agent without files publishes the event of an unconfirmed row again (rule T8).
     return wire->is_confirmed || !entry->member.is_confirmed;
 }
@@ -434,6 +447,9 @@ void rows_take(struct member_register *m, const struct wire_row *wire)
     }
     if (row.serial != old.serial) {
         follow_state(m, entry, wire->age_s);
+    }
+    if (name_is_joined(row.state) && member_sleep_learn(m, entry, &old, &wire->row)) {
+        rows_copy_sleep(m, entry);
     }
     // Rule T6: the sender of a row that loses gets the winner, but only from one agent.
     if (!is_same || member_absence_is_news(&row, &wire->row)) {

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: MIT
+// The sleeps of members that this agent's engine does not know of, because they began before the
+// agent's start (rule T1). A sleep begins at `seen_ms`, and lasts `for_s`.
+#include "member_parts.h"
+
+#include "base/util/time_units.h"
+
+// Returns the rest of the sleep by the wall clock, or 0 if that clock is outside the sleep.
+static int64_t rest_ns(const struct member_register *m, const struct observation *observed)
+{
+    const int64_t slept_ms = m->facts.now.ms - observed->seen_ms;
+    if (slept_ms < 0) {
+        return 0;
+    }
+    return MAX(observed->for_s * MS_PER_S - slept_ms, 0) * NS_PER_MS;
+}
+
+int64_t member_sleep_wait_ns(const struct member_register *m, const struct observation *observed)
+{
+    const int64_t wait_ns = rest_ns(m, observed);
+    // The clock has been set back, or the member may have woken and begun another sleep.
+    if (wait_ns == 0) {
+        return observed->for_s * NS_PER_S;
+    }
+    return wait_ns;
+}
+
+// A grace period follows the sleep, as after a restart. It also allows for clocks that differ.
+static void wait_for_waking(const struct member_register *m, struct register_entry *entry)
+{
+    const int64_t end_ns = m->facts.now.ns + member_sleep_wait_ns(m, &entry->observed);
+    const int64_t deadline_ns = end_ns + m->facts.timeout_ns + m->facts.leave_after_ns;
+    entry->observed.deadline_ns = MAX(deadline_ns, entry->member.grace_ns);
+}
+
+void member_sleep_review(const struct member_register *m, struct register_entry *entry)
+{
+    const struct observation *observed = &entry->observed;
+    if (observed->deadline_ns > m->facts.now.ns || !entry->member.is_unheard) {
+        return;
+    }
+    // The clock was ahead when the deadline was set, as it can be just after a boot.
+    if (rest_ns(m, observed) > m->facts.timeout_ns) {
+        wait_for_waking(m, entry);
+    }
+}
+
+bool member_sleep_learn(struct member_register *m, struct register_entry *entry,
+                        const struct register_row *old, const struct register_row *other)
+{
+    struct observation *observed = &entry->observed;
+    if (other->state != NAME_ASLEEP || other->serial != entry->row.serial) {
+        return false;
+    }
+    if (!is_leave_pending(entry) || !entry->member.is_unheard) {
+        return false;
+    }
+    // An old sleep must not hide a death. After a crash, only the row tells of a later contact.
+    if (other->seen_ms <= MAX(observed->seen_ms, old->seen_ms)) {
+        return false;
+    }
+    if (other->seen_ms + other->for_s * MS_PER_S <= m->facts.now.ms) {
+        return false;
+    }
+
+    observed->state = NAME_ASLEEP;
+    observed->seen_ms = other->seen_ms;
+    observed->for_s = other->for_s;
+    wait_for_waking(m, entry);
+    m->is_list_outdated = true;
+    return true;
+}
