@@ -88,6 +88,8 @@ TEST(another_group_and_what_has_no_form_change_nothing)
     ck_assert_int_eq(role.view, 4);
 }
 
+CASE("L9: outages");
+
 TEST(a_lost_connection_leaves_half_a_gap)
 {
     tell_state("{\"group\": \"g\", \"steady_until\": 3}");
@@ -127,6 +129,8 @@ TEST(a_strict_role_outlasts_the_link_and_has_smaller_margins)
     ck_assert_int_eq(role.fence, 4);
     ck_assert_int_eq(role_gap_ns(&role), ns(540));
 }
+
+CASE("run");
 
 TEST(a_lock_ends_with_its_connection)
 {

@@ -156,6 +156,8 @@ TEST(s1_first_list_has_the_number_1)
     expect_line(s, "> view 1 by m: m");
 }
 
+CASE("O1: protocol versions");
+
 // Release 0.13.0 warns that two nodes may lead if a member sends a lower version.
 TEST(o1_vers_and_list_of_the_turn_holder_have_at_least_version_4)
 {
@@ -165,6 +167,8 @@ TEST(o1_vers_and_list_of_the_turn_holder_have_at_least_version_4)
     ck_assert_uint_ge(sent_rules(s, MESSAGE_VERS), 4);
     ck_assert_uint_ge(sent_rules(s, MESSAGE_VIEW), 4);
 }
+
+CASE("S1: views");
 
 TEST(s1_next_list_number_is_one_above_the_highest_received)
 {

@@ -425,6 +425,15 @@ TEST(deputy_connects_unless_the_leader_needs_the_witness)
     expect_line(s, "witness connect");
 }
 
+// Its connection would evict that of a node which can lead.
+TEST(node_with_never_leaves_the_witness_to_others, .loops = 2)
+{
+    script_config(s)->preference.never = _i == 1;
+    start("ma");
+    at(s, 5);
+    ck_assert_int_eq(happened("witness connect"), _i == 0);
+}
+
 TEST(evicted_claimant_stays_away_for_ten_seconds)
 {
     start("ma");
