@@ -55,7 +55,7 @@ bool member_sleep_learn(struct member_register *m, struct register_entry *entry,
     if (!is_leave_pending(entry) || !entry->member.is_unheard) {
         return false;
     }
-    // An old sleep must not hide a death. After a crash, only the row tells of a later contact.
+    // An old sleep must not hide a death. After a crash, only the row records a later contact.
     if (other->seen_ms <= MAX(observed->seen_ms, old->seen_ms)) {
         return false;
     }
