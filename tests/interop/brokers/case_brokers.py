@@ -25,6 +25,7 @@ INSTALLING = threading.Lock()  # two cases share a folder
 DEFAULT = Timing(10.0, 1.5)
 KILLS = 3
 NO_WITNESS = ("amqtt",)  # brokers that keep the older of two connections with one client identifier
+UNRELIABLE_WITNESS = ("mochi",)  # brokers that do so now and then, so that a pair's verdict depends on chance
 
 
 class Foreign(Process):
@@ -402,4 +403,5 @@ def add_witness_case(name: str, program: str, command: Callable[[Foreign], Seque
 for row in BROKERS:
     add_case(*row, NAMED)
     add_case(*row, DEFAULT)
-    add_witness_case(*row)
+    if row[0] not in UNRELIABLE_WITNESS:
+        add_witness_case(*row)
