@@ -25,7 +25,7 @@ INSTALLING = threading.Lock()  # two cases share a folder
 DEFAULT = Timing(10.0, 1.5)
 KILLS = 3
 NO_WITNESS = ("amqtt",)  # brokers that keep the older of two connections with one client identifier
-UNRELIABLE_WITNESS = ("mochi",)  # brokers that do so now and then, so that a pair's verdict depends on chance
+UNRELIABLE_WITNESS = ("mochi",)  # brokers that keep the older connection only now and then, so a test would be random
 
 
 class Foreign(Process):

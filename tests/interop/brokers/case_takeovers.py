@@ -3,7 +3,6 @@
 
 import contextlib
 import socket
-import time
 from collections.abc import Callable, Sequence
 
 from case_brokers import BROKERS, DEFAULT, NO_WITNESS, UNRELIABLE_WITNESS, Foreign
@@ -13,7 +12,6 @@ from mqtt import packet, text
 from world import World
 
 TAKEOVERS = 5000  # mochi 2.7.9 forgets about one connection in a thousand
-SETTLING_S = 0.004  # for the broker's clean-up after the previous connection
 UNSUITABLE = (*NO_WITNESS, *UNRELIABLE_WITNESS, "nats", "rumqttd5")
 
 
@@ -53,7 +51,6 @@ def add_case(name: str, program: str, command: Callable[[Foreign], Sequence[str]
         broker.start()
         newer, served, dropped = connect(broker), 0, 0
         while served < TAKEOVERS:
-            time.sleep(SETTLING_S)
             with newer as older:
                 newer = connect(broker)
                 if is_served(newer):
