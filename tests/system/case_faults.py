@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: MIT
 """What breaks in the field: holders that die or freeze, brokers that do, two nodes of one name."""
 import pathlib
+import re
 
 from cases import case
 from clock import ALLOWANCE, check, check_duration, now, wait_until
 from processes import Node
-from world import NAMED, TURN, Timing, World
+from world import DEFAULTS, NAMED, TURN, Timing, World
 
 
 # --- The holder --------------------------------------------------------------------------------
@@ -103,6 +104,29 @@ def freeze_holder(world: World) -> None:
 def freeze_holder_local(world: World) -> None:
     """The same on the local bus, where what was sent meanwhile waits in its socket."""
     freeze_holder_on(world)
+
+
+@case(seconds=90, timing=DEFAULTS)
+def overload_is_logged_once_a_minute(world: World) -> None:
+    """An agent whose timers are late again and again warns at once, and a minute later says how often."""
+    def warnings() -> list[str]:
+        return [line for line in list(a.log) if "warning: g: a timer fired late" in line]
+
+    def stall() -> None:
+        await_idle(world, a)
+        wait_until(a.freeze() + 3 * world.timing.gap)
+        wait_until(a.thaw() + world.timing.gap / 10)
+
+    a = world.node("a")
+    world.await_event("steady", 10, node=a)
+    first = now()
+    while now() < first + 50:
+        stall()
+    check(len(warnings()) == 1 and warnings()[0].endswith("so far: 1)"), warnings())
+
+    while now() < first + 75:
+        stall()
+    check(len(warnings()) == 2 and re.search(r"so far: 1\d\)$", warnings()[1]), warnings())
 
 
 # --- The broker --------------------------------------------------------------------------------

@@ -91,9 +91,33 @@ static void log_first_wait(struct actor *actor)
              (double)(lease_ns + engine_params(actor->engine)->gap_ns) / NS_PER_S);
 }
 
+// The text of a note begins with the number of its rule, which only a debug log needs.
+static const char *text_for_log(const struct actor *actor, enum note note)
+{
+    const char *text = note_text(note), *rule_end = strstr(text, ": ");
+    if (rule_end != NULL && actor->link->config.log_level < ACTOR_LOG_DEBUG) {
+        return rule_end + 2;
+    }
+    return text;
+}
+
+// On an overloaded host almost every timer is late, so repeats within a minute get debug level.
+static void log_late_timer(struct actor *actor)
+{
+    if (blames_callback(actor)) {
+        return;
+    }
+
+    bool is_due = ratelimit_allow(&actor->late_timer_log, clock_boottime_ns());
+    link_log(actor->link, is_due ? events_level(NOTE_SUSPENDED) : ACTOR_LOG_DEBUG,
+             "%s: %s (late timers so far: %llu)", actor->group, text_for_log(actor, NOTE_SUSPENDED),
+             (unsigned long long)actor->late_timer_log.count);
+}
+
 static void log_note(struct actor *actor, enum note note, struct name node)
 {
-    if (note == NOTE_SUSPENDED && blames_callback(actor)) {
+    if (note == NOTE_SUSPENDED) {
+        log_late_timer(actor);
         return;
     }
 
@@ -102,11 +126,7 @@ static void log_note(struct actor *actor, enum note note, struct name node)
         return;
     }
 
-    // The text begins with the number of its rule, which only a debug log needs.
-    const char *text = note_text(note), *rule_end = strstr(text, ": ");
-    if (rule_end != NULL && actor->link->config.log_level < ACTOR_LOG_DEBUG) {
-        text = rule_end + 2;
-    }
+    const char *text = text_for_log(actor, note);
     link_log(actor->link, level_of(actor, note), "%s: %s%s%.*s%s", actor->group, text,
              name_is_none(node) ? "" : " (", (int)node.len, name_is_none(node) ? "" : node.text,
              name_is_none(node) ? "" : ")");

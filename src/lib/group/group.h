@@ -98,6 +98,7 @@ struct actor {
     // interval between handshake retries if the connection is slow (rule K3).
     int64_t pace_ns;
     struct ratelimit unanswered_log; // limits the warnings about unanswered challenges
+    struct ratelimit late_timer_log; // limits the warnings about late timers (rule J4)
     char group[NAME_MAX_BYTES + 1];
     char views[CHANNEL_MAX]; // the name of the channel for member lists; "": none
     struct params wanted;    // the parameters that the application last requested
