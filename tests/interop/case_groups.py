@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Groups of both kinds that are left in peace, and newcomers of either kind."""
+import itertools
+
 import referee
 from cases import case
 from clock import allowed, check, check_unless_stalled, now
@@ -74,13 +76,20 @@ def lone_nodes_get_as_many_turns(world: World) -> None:
     """A C program and a Python node, each alone in its group, get a `tag` and an `untag` in each cycle."""
     python = Mixed(world, group="theirs").python("py")
     ours = Mixed(world, broker=False, group="ours").member("c", 5)
-    # The gap is short, because a lone Python node's period is longer than ours by three gaps.
-    span = 6 * world.timing.cycle
-    begin = max(world.await_event("tag", 3 * world.timing.turn_max, node=node).mono for node in (python, ours))
-    world.await_event("tag", span + world.timing.turn_max, after=begin + span, node=python)
-    for kind in ("tag", "untag"):
-        counts = [sum(event.mono < begin + span for event in world.events(kind, begin, node)) for node in (python, ours)]
-        world.check_unless_stalled(min(counts) >= 5 and abs(counts[0] - counts[1]) <= 1, f"{kind}: {counts}", begin)
+    cycles = 6
+    world.wait(f"{cycles} turns of each", (cycles + 3) * world.timing.turn_max,
+               lambda: all(len(world.events("tag", node=node)) > cycles for node in (python, ours)))
+
+    # Each node is measured from its own first turn, because counts in a common window depend on the two phases.
+    for node in (python, ours):
+        events = [event for event in list(node.events) if event.kind in ("tag", "untag")][:2 * cycles + 1]
+        kinds = [event.kind for event in events]
+        world.check_unless_stalled(kinds == ["tag", "untag"] * cycles + ["tag"], f"{node.name} has had {kinds}")
+
+        # A lone Python node's period is the cycle plus two gaps, and ours is the cycle less about one.
+        periods = [later.mono - earlier.mono for earlier, later in itertools.pairwise(events[::2])]
+        world.check_unless_stalled(all(abs(period - world.timing.cycle) < 3 * world.timing.gap for period in periods),
+                                   f"the turns of {node.name} have begun at intervals of {periods}")
 
 
 @case(seconds=40, timing=MIXED)
