@@ -77,11 +77,11 @@ def ours_hands_over(world: World) -> None:
     """One of ours hands its turn to another of ours by name, and then to a Python node, which does
     not understand that: others follow all the same."""
     mixed = Mixed(world)
-    for name in ("p0", "p1"):
-        mixed.python(name, 0, *python_ring(4))
-    mixed.await_started(mixed.pythons)
     holder = mixed.member("c0", 4)
     mixed.member("c1", 4)
+    mixed.await_started(mixed.ours)  # a Python node that begins before them may stay unknown (rule X1)
+    for name in ("p0", "p1"):
+        mixed.python(name, 0, *python_ring(4))
     mixed.await_all_tagged()
     for heir in ("c1", "p0"):
         tag = fresh_tag(world, [holder])

@@ -103,8 +103,8 @@ class Mixed:
         self.restart_unheard()
 
     def restart_unheard(self) -> None:
-        """Ours may never hear a Python node that began before them, and then never let it in. doc/protocol
-        names that limit before X1, and its remedy: the node is started again."""
+        """Ours may never hear a Python node that began before them, and then never let it in. Rule X1
+        names that limit, and its remedy: the node is started again."""
         world = self.world
         end = now() + UNAIDED_CYCLES * world.timing.cycle
 
