@@ -1010,6 +1010,48 @@ TEST(any_report_dates_a_return_without_an_interruption)
     ck_assert_uint_eq(agent.memory[0].row.absent_s, 100);
 }
 
+CASE("R18: another's leave");
+
+// Returns the absence that a later report ends, when another agent has made its leave.
+static const struct absence *return_after_foreign_leave(bool is_interrupted)
+{
+    SAY(NAME_ONLINE, .for_s = 600);
+    run(1);
+    WILL(.for_s = 600);
+    run(1);
+
+    struct register_row row = agent.memory[0].row;
+    row.serial++;
+    row.state = NAME_OFFLINE;
+    row.reason = NAME_LOST;
+    row.since_ms = row.event_ms = now().ms;
+    row.absences[0] = (struct absence){.left_ms = now().ms, .reason = NAME_LOST, .is_open = true};
+    station_publisher_merge(&agent.publisher, &agent.memory[0],
+                            &(struct station_header){.publishes = true}, &row,
+                            &(struct shared_timeout){0});
+    run(50);
+    ck_assert(!agent.memory[0].has_made_leave);
+    if (is_interrupted) {
+        station_register_grant_grace(&agent.stations, NS_PER_S, true);
+    }
+
+    run(50);
+    SAY(NAME_ONLINE, .for_s = 600, .is_later = true);
+    run(1);
+    ck_assert_int_eq(agent.memory[0].row.state, NAME_ONLINE);
+    return agent.memory[0].row.absences;
+}
+
+TEST(agent_that_has_heard_the_will_dates_the_return)
+{
+    ck_assert_int_eq(return_after_foreign_leave(false)->missing_ms / MS_PER_S, 100);
+}
+
+TEST(interruption_after_the_will_leaves_the_return_undated)
+{
+    expect_unknown_return(return_after_foreign_leave(true));
+}
+
 CASE("R7: shared timeout");
 
 TEST(shared_timeout_is_at_most_a_grace)

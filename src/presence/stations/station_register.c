@@ -234,12 +234,17 @@ void station_register_retag(struct station_register *s, struct register_entry *e
 // Rule R18: whether the station may have returned while this agent could not hear.
 static bool may_have_missed_return(const struct station_register *s,
                                    const struct register_entry *entry,
+                                   const struct observation *old,
                                    const struct station_message *report)
 {
     if (!report->is_later) {
         return false;
     }
     if (entry->has_made_leave && entry->absence_learned.ns > s->resumed_ns) {
+        return false;
+    }
+    // The station was heard after the interruption, and has left since, whichever agent said so.
+    if (old->is_present) {
         return false;
     }
     // A station with regular reports would have been heard within its timeout after the
@@ -260,7 +265,7 @@ static void note_return(const struct station_register *s, struct register_entry 
         observed->ages = old->ages;
         return;
     }
-    if (may_have_missed_return(s, entry, report)) {
+    if (may_have_missed_return(s, entry, old, report)) {
         return;
     }
     observed->returned_ns = s->now.ns;
