@@ -10,7 +10,7 @@ import subprocess
 from collections.abc import Callable
 
 from cases import case
-from clock import IS_MEASURING, check, now
+from clock import IS_MEASURING, check, longest_stall, now
 from lan import PATH, Lan
 from machine import Machine, build_image
 from world import World
@@ -141,9 +141,12 @@ def watchdog_short(world: World) -> None:
     since = len(site.disk()) - 1
     old.run(HANG)
     site.lan.cut(old.host.number)
+    cut = now()
     world.wait("write of the successor", 20, lambda: new.name in site.writers(since))
+    # These facts tell an early successor from a late reset, which a stalled emulator can cause.
+    world.note(f"{new.name} wrote after {now() - cut:.1f} s, and the longest stall was {longest_stall(cut):.1f} s")
     site.await_writes(8)
-    check(site.writers(since) == old.name + new.name, f"the writers were {site.writers(since)}")
+    check(site.writers(since) == old.name + new.name, f"the writes were {site.disk()[since:]}")
 
 
 @case(seconds=90)
