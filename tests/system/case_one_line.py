@@ -291,8 +291,8 @@ def line_ends_at_a_second_signal(world: World) -> None:
         world.wait("SIGTERM for the command", 2, lambda line=leader: line.times("stopping"))
         repeated = now()
         stop(leader)
-        leader.expect(1)
-        check_duration(now() - repeated, 0.1, "the command has outlived the second signal")
+        world.wait("end of the command", 0.1, lambda line=leader: not line.is_running())
+        leader.expect(1, seconds=2)  # the time that actord(8) allows for the exit
         check_duration(job.await_start(2, repeated)[0] - repeated, 0.2, "the role was not released")
         standby.remove()
 
