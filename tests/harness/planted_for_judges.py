@@ -65,9 +65,12 @@ def exit_with_leak_report(world: World) -> None:
 def allowed_exits(world: World) -> None:
     """A leader that needs 20 s, an agent that waits for a frozen child, a frozen agent, and another program."""
     start(world, f"trap 'sleep 20; exit 0' TERM; {event('steady', until=2, epoch=1)}{IDLE}")
-    start(world, f"sh -c 'kill -STOP $$' & child=$!; trap 'wait $child; exit 0' TERM; {IDLE}", "b")
+    await_stop = "until grep -q '^State:.T' /proc/$child/status; do :; done"
+    script = f"sh -c 'kill -STOP $$' & child=$!; trap 'wait $child; exit 0' TERM; {await_stop}"
+    parent = start(world, f"{script}; {log('info: ready')}{IDLE}", "b")
     frozen = start(world, f"trap 'exit 0' TERM; {log('info: ready')}{IDLE}", "c")
     world.spawn("other", ["sleep", "1000"])
+    world.await_word(parent, "ready")
     world.await_word(frozen, "ready")
     frozen.freeze()
     world.wait("end of the starts", 1, lambda: world.events("steady"))
