@@ -352,7 +352,6 @@ static const struct field node_fields[] = {
     TIME(last_message_ns),
     FLAG(is_actord),
     FLAG(heard),
-    FLAG(knows_leases),
     NUMBER(rules, RULES_MAX),
     FLAG(gone),
     FLAG(stays_in_rotation),

@@ -45,12 +45,6 @@ int64_t engine_awaited_lease_ns(const struct engine *e)
     return later(lease_length_ns(e), later(waits->length_ns, waits->missed_length_ns));
 }
 
-uint32_t engine_rules_of(const struct engine *e, struct name name)
-{
-    node_id id = nodes_find(&e->nodes, name);
-    return id != NODE_UNKNOWN ? nodes_get(&e->nodes, id)->rules : 0;
-}
-
 int64_t engine_followed_until_ns(const struct engine *e)
 {
     return lease_waits_leader_until_ns(e);

@@ -73,8 +73,8 @@ static bool same_lease(const struct message *a, const struct message *b)
     const struct lease_fields *x = &a->lease, *y = &b->lease;
     return name_equal(a->node, b->node) && a->nonce == b->nonce && a->epoch == b->epoch &&
            name_equal(a->successor, b->successor) && x->seq == y->seq && x->heard == y->heard &&
-           x->for_ms == y->for_ms && x->forced == y->forced && x->confirm == y->confirm &&
-           x->offer == y->offer && name_equal(x->deputy, y->deputy) && x->next_ms == y->next_ms &&
+           x->for_ms == y->for_ms && x->confirm == y->confirm && x->offer == y->offer &&
+           name_equal(x->deputy, y->deputy) && x->next_ms == y->next_ms &&
            name_equal(x->asked, y->asked) && x->to == y->to && x->voters == y->voters &&
            x->unsafe == y->unsafe && x->witness == y->witness && x->proof == y->proof &&
            x->connection == y->connection;

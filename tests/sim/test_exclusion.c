@@ -338,6 +338,27 @@ TEST(leader_stops_when_its_serf_agent_restarts)
     ck_assert(!trial.commands[0].role.is_held);
 }
 
+// The restarted Serf agent acknowledges the leader's packets, but passes them on only after 3 s,
+// when it has rejoined. The standby's wait for a lease of 3 s ends before that.
+TEST(serf_agent_that_rejoins_late_causes_no_second_command, .loops = PHASES)
+{
+    struct plan plan = line;
+    plan.is_serf = true;
+    plan.lease_s = 3;
+    plan.keepalive_s = 5;
+    open_pair(&plan, (uint64_t)_i);
+
+    world_link(world, 0, false);
+    run_for(NS_PER_S / 2);
+    world_split_view_channel(world, 0, 1);
+    world_link(world, 0, true);
+    run_for(3 * NS_PER_S);
+    world_split_view_channel(world, 0, 0);
+
+    run_for(30 * NS_PER_S);
+    ck_assert_int_ge(running(), 0);
+}
+
 // --- Random faults -------------------------------------------------------------------------------
 
 enum fault { KILL, FREEZE, CUT, CLOSE, CLOSE_AT_BROKER, CLEAR, RESTART_BROKER, FAULTS };

@@ -27,7 +27,7 @@ static struct {
     bool is_member[NODES_MAX][NODES_MAX]; // by the events of each node
     int64_t sound_ns[NODES_MAX];          // since when a node is alive and connected, or NEVER
     bool allows_leaves, forbids_moves;
-    int questions, forced_claims;
+    int questions;
 } trial;
 
 static int draw(int below)
@@ -97,8 +97,6 @@ static void watch(void *context, const struct world_event *event)
         judge_event(event->node, &effect->event);
     } else if (effect->type == EFFECT_QUESTION) {
         trial.questions += (int)effect->question.count;
-    } else if (effect->type == EFFECT_SEND && effect->send.type == MESSAGE_CLAIM) {
-        trial.forced_claims += effect->send.lease.forced;
     }
 }
 
@@ -396,7 +394,6 @@ TEST(dead_site_leaves_within_the_bound, .loops = ALL)
     open_variant(_i);
     kill_site(trial.count / 2);
     expect_true_members(0, silence_ns() + asking_ns());
-    ck_assert_int_eq(trial.forced_claims, 0);
     interrupt(0, 0); // the old records arrive again
     expect_true_members(trial.discovery_ns, 0);
 }

@@ -47,7 +47,6 @@ def await_will(world, tap, name, after, seconds=5):
         return [heard.payload for heard in tap.on(f"actor/@/{name}", after)]
 
     world.wait(f"the will of {name}", seconds, lambda: b"" in payloads())
-    check(b"closed" not in payloads(), f"{name} has the will of release 0.13.0")
 
 
 @case(seconds=100, timing=DEFAULTS)
@@ -214,20 +213,6 @@ def hold_clears_the_record_of_a_hung_or_deaf_agent(world: World) -> None:
 
     rules.file.write_text("topic readwrite #\nuser a\ntopic readwrite #\nuser b\ntopic write #\n")
     await_will(world, tap, "b", rules.broker.send(signal.SIGHUP), 10)
-
-
-@case(seconds=30, timing=DEFAULTS)
-def closed_counts_as_a_will(world: World) -> None:
-    """That is the will of a host of release 0.13.0 with `hold`."""
-    world.start_broker()
-    watcher, victim = world.node("a"), world.node("b")
-    world.await_event("join", 10, node=watcher)
-    tap = world.tap("actor/@/b")
-    wait_until(now() + 20)
-    frozen = victim.freeze()
-    tap.publish("actor/@/b", b"closed")
-    left = world.await_event("leave", 1, frozen, watcher)
-    check((left["member"], left["reason"]) == ("b", "lost"), left.data)
 
 
 @case(seconds=20, timing=STEADY)

@@ -553,19 +553,6 @@ int main(void)
 
 CASE("L6: wills");
 
-// A node of release 0.13.0 with `hold` has this will, and keeps its record.
-TEST(closed_counts_as_a_will)
-{
-    struct host a;
-    mosquitto_run(&broker, "allow_anonymous true\n");
-    start_host(&a, "a");
-    publish(&a, "actor/@/old", "{}", true);
-    publish(&a, "actor/@/old", "closed", false);
-    RUN_UNTIL(contains(a.peers, "-old \n"), SOON_MS);
-    ck_assert_str_eq(a.peers, "+old {}\n-old \n");
-    host_stop(&a);
-}
-
 static void open_at_fake(struct host *host, struct fake_broker *fake,
                          const struct actor_transport_option *options)
 {

@@ -46,7 +46,7 @@ TEST(a_hello_is_read_as_it_was_written)
     }
 }
 
-// Release 0.13.0 never adds a node whose hello lacks the flag. Stored records may lack it.
+// The flag is part of the format. Stored records may lack it.
 TEST(flag_n_is_written_but_not_required)
 {
     static const char stored[] = "strict 1 1 0 3 0 v-";
@@ -142,8 +142,8 @@ TEST(a_record_is_read_only_if_it_is_whole)
 
 CASE("Raft messages");
 
-// Release 0.13.0 ignores a message without the flag.
-TEST(flag_8_is_written_and_required)
+// Release 0.14.0 ignores a message without the flag.
+TEST(flag_8_is_written_but_not_required)
 {
     struct raft_message message = {.type = RAFT_APPEND};
     struct raft_entry *entries = NULL;
@@ -159,5 +159,5 @@ TEST(flag_8_is_written_and_required)
     ck_assert_uint_eq(bytes[1], 8);
     ck_assert(raft_codec_decode(&message, &entries, &capacity, bytes, len));
     bytes[1] = 0;
-    ck_assert(!raft_codec_decode(&message, &entries, &capacity, bytes, len));
+    ck_assert(raft_codec_decode(&message, &entries, &capacity, bytes, len));
 }

@@ -904,19 +904,18 @@ TEST(group_joined_in_the_link_up_callback_gets_link_up_once)
 CASE("L1: unequal leases");
 
 static const struct leader {
-    uint32_t rules, lease_ms;
+    uint32_t lease_ms;
     bool has_asked, has_own_program_asked;
     bool is_reported;
 } leaders[] = {
-    {5, 5000, true, true, true},  {5, 20000, true, true, true},  {5, 10000, true, true, false},
-    {4, 5000, true, true, false}, {5, 5000, false, true, false}, {5, 5000, true, false, false},
+    {5000, true, true, true},   {20000, true, true, true},  {10000, true, true, false},
+    {5000, false, true, false}, {5000, true, false, false},
 };
 
 // Joins with the default lease of 10 s, and introduces b.
 static void join_beside(const struct leader *leader)
 {
     struct message vers = vers_of_b();
-    vers.rules = leader->rules;
     join_and_connect();
     if (leader->has_own_program_asked) {
         actor_may_act(actor, ACTOR_ROLE_STEADY, 0);

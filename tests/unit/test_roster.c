@@ -158,14 +158,14 @@ TEST(s1_first_list_has_the_number_1)
 
 CASE("O1: protocol versions");
 
-// Release 0.13.0 warns that two nodes may lead if a member sends a lower version.
-TEST(o1_vers_and_list_of_the_turn_holder_have_at_least_version_4)
+// Beside a lower version, a leader of release 0.14.0 ends its role at each disconnection.
+TEST(o1_vers_and_list_of_the_turn_holder_have_at_least_version_5)
 {
     at(s, 1);
     link_up(s);
     at(s, 7);
-    ck_assert_uint_ge(sent_rules(s, MESSAGE_VERS), 4);
-    ck_assert_uint_ge(sent_rules(s, MESSAGE_VIEW), 4);
+    ck_assert_uint_ge(sent_rules(s, MESSAGE_VERS), 5);
+    ck_assert_uint_ge(sent_rules(s, MESSAGE_VIEW), 5);
 }
 
 CASE("S1: views");

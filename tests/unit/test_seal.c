@@ -83,7 +83,7 @@ TEST(a_packet_is_decrypted_with_its_header)
     ck_assert_int_eq(open_packet(packet, len), DROP_NONE);
 }
 
-// Release 0.13.0 drops a packet without the flag, so a mixed group would split.
+// A forgotten old host drops a packet without the flag, and would run the job too.
 TEST(incarnation_carries_the_flag_for_handshakes)
 {
     uint8_t packet[MESSAGE_MAX_BYTES];

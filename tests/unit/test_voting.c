@@ -756,7 +756,6 @@ TEST(test_spares_a_connection_that_the_leader_needs)
     ck_assert(!happened("witness disconnect"));
 }
 
-// Without the flag, release 0.13.0 would trust a witness that nobody has tested.
 TEST(heartbeats_and_votes_announce_the_test, .loops = 2)
 {
     if (_i == 0) {

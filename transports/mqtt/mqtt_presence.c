@@ -140,11 +140,10 @@ static bool may_be_name(const char *name)
     return len <= NAME_MAX_BYTES && name[len] == '\0';
 }
 
-// A will is empty, or MQTT_GONE on a broker that refuses an empty one. That of a node with `rules`
-// 4 and the setting `hold` is "closed" (rule L6).
+// A will is empty, or MQTT_GONE on a broker that refuses an empty one.
 static bool is_will(const char *about)
 {
-    return about[0] == '\0' || strcmp(about, MQTT_GONE) == 0 || strcmp(about, "closed") == 0;
+    return about[0] == '\0' || strcmp(about, MQTT_GONE) == 0;
 }
 
 static void receive_announcement(struct mqtt_presence *p, const char *name, const void *bytes,

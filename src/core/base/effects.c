@@ -160,8 +160,6 @@ static const char *const note_texts[] = {
         "L1: the steady leader's lease has timed out; assuming that it has failed",
     [NOTE_OTHER_LEADER] = ("L4: a partition has healed, and the other steady leader has the higher "
                            "epoch; stepping down"),
-    [NOTE_FORCED_OUT] =
-        "L6: another node was notified that this one is gone; stepping down as leader",
     [NOTE_NO_SUCCESSOR] =
         "L5: the successor does not answer or cannot lead yet; this node remains the leader",
     [NOTE_INCUMBENT] = "L4: a partition has healed, and the other steady leader was isolated; this "

@@ -65,9 +65,6 @@ struct lease_fields {
     // Lease duration. A `release` has it if it names a successor, or if it is the response of a
     // node that cannot lead at once (rule L5).
     uint32_t for_ms;
-    // In a claim of a node with `rules` 4: the sender does not wait for the old leader's lease to
-    // expire, because that leader is reported as gone (rule L6).
-    bool forced;
     bool confirm; // in a heartbeat: the deputy must confirm it
     bool offer;   // in a `release` message: the sender asks the leader to hand over to it (rule L5)
     // In a heartbeat: the leader has only just met its first other member, or a member has
@@ -91,7 +88,7 @@ struct lease_fields {
 };
 
 enum {
-    PROOF_SUPPORTED = 1,   // always set: without it, release 0.13.0 waives the take-over test
+    PROOF_SUPPORTED = 1,   // part of the format: always set, so that the field is never 0
     PROOF_PASSED = 2,      // no test is outstanding
     PROOF_UNREACHABLE = 4, // the sender cannot use the witness
 };
@@ -142,9 +139,8 @@ struct members {
 
 enum { AWAY_MAX_S = 604800 }; // longest absence that a node may announce: a week
 
-// Protocol versions (rule O1). From RULES_PATIENT on, no report that a leader is gone shortens the
-// wait for its lease (rule L6).
-enum { RULES_PATIENT = 5, RULES_CURRENT = 5, RULES_MAX = 1000000 };
+// Protocol versions (rule O1).
+enum { RULES_CURRENT = 5, RULES_MAX = 1000000 };
 
 // How many nodes use a parameter set (rule V1). A `vers` without this information counts as
 // USE_GROUP.

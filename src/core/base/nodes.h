@@ -82,7 +82,6 @@ struct node {
         bool timed_out;
         // The node's current process has sent a lease message, and so responds to `ask` (rule H6).
         bool can_respond;
-        bool knows_leases;       // a presence record or lease message of the node has arrived
         bool is_suspect;         // the member would have expired if it could not respond
         bool is_leave_tentative; // its last event is a leave that the questions have yet to confirm
     };

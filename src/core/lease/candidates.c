@@ -341,39 +341,6 @@ void candidates_note_work(struct engine *e, node_id id, const struct message *m)
     }
 }
 
-// --- Members that may not wait for a lease (rule L6) ---------------------------------------------
-
-// Whether the node may take the role before this node's lease has ended, because it believes a
-// report that this node is gone. It need not be ready now, since that can change in an outage.
-static bool is_impatient_rival(const struct engine *e, node_id id)
-{
-    const struct node *node = nodes_get(&e->nodes, id);
-    if (id == SELF || node->rules >= RULES_PATIENT) {
-        return false;
-    }
-    // A broker that shuts down may report a member as gone just before it closes this connection.
-    bool has_just_gone = node->gone && e->now_ns - node->gone_ns < e->params.gap_ns;
-    if (node->has_left || (!node->member && !has_just_gone)) {
-        return false;
-    }
-    // Firmware and Python nodes have neither a presence record nor a lease.
-    if (!node->knows_leases) {
-        return false;
-    }
-    return !node->preference.never && !is_passive(e, id);
-}
-
-bool knows_impatient_rival(const struct engine *e)
-{
-    // The member list omits a node that has only just joined or gone.
-    for (uint32_t i = 0; i < e->nodes.count; i++) {
-        if (is_impatient_rival(e, e->nodes.order[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 // --- Members with other voters (rule U1) ---------------------------------------------------------
 
 static bool has_other_voters(const struct engine *e, node_id id)

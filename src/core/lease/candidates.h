@@ -69,9 +69,6 @@ void candidates_announce_request(struct engine *e);
 // role.
 void candidates_note_work(struct engine *e, node_id id, const struct message *m);
 
-// Whether a member could lead whose `rules` are below RULES_PATIENT, or not known (rule L9).
-bool knows_impatient_rival(const struct engine *e);
-
 // Returns a candidate that does not use this node's voters (rule U1), or NODE_ABSENT.
 node_id candidate_with_other_voters(const struct engine *e);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Decides when this node becomes the steady leader, and when it stops being it (rules L2, L4 to L7,
-// L9). standby.c starts a claim, and renewal.c sends the messages that keep the lease alive. The
-// node passes through these states:
+// Decides when this node becomes the steady leader, and when it stops being it (rules L2, L4, L5,
+// L7, L9). standby.c starts a claim, and renewal.c sends the messages that keep the lease alive.
+// The node passes through these states:
 //
 //   IDLE       It follows another leader, or there is none.
 //   CLAIMING   It has claimed the role, and waits for objections.
@@ -321,17 +321,9 @@ static void release_if_due(struct engine *e, struct effects *fx)
 //
 // How long the role lasts after a disconnection:
 //
-//   on a broker                                      until `until`
-//   on UDP (`reports_sends`)                         not at all
-//   on Serf, or beside a member that may not wait    with `takeover` = `at-once`, not at all;
-//                                                    otherwise at most for two gaps
-
-// Whether the role may go on until `until`, because a disconnection is no worse than a silent cut.
-static bool outlasts_outage(const struct engine *e)
-{
-    // A Serf agent that has restarted acknowledges heartbeats that reach no member.
-    return leases_through_broker(e) && !knows_impatient_rival(e);
-}
+//   on a broker                until `until`, because a disconnection is no worse than a silent cut
+//   on UDP (`reports_sends`)   not at all
+//   on Serf                    with `takeover` = `at-once`, not at all; otherwise at most two gaps
 
 // Whether the role may go on for any time at all.
 static bool survives_disconnection(const struct engine *e)
@@ -340,11 +332,11 @@ static bool survives_disconnection(const struct engine *e)
     if (!holds_lease(e) || e->lease.release_ns != NEVER) {
         return false;
     }
-    if (outlasts_outage(e)) {
+    if (leases_through_broker(e)) {
         return true;
     }
-    // The transport may report this node as gone, and a member with `rules` 4 then starts early
-    // (rule L6).
+    // A Serf agent that has restarted acknowledges heartbeats that reach no member until it has
+    // rejoined. They would renew the lease while the other nodes' waits run out.
     if (e->config.takeover == TAKEOVER_AT_ONCE) {
         return false;
     }
@@ -363,8 +355,8 @@ void lease_link_down(struct engine *e, enum untag_reason reason, struct effects 
         return;
     }
 
-    // A node with `rules` 4 that starts now waits only as for a lease of two gaps.
-    renewal_cut_lease(e, outlasts_outage(e) ? NEVER : e->now_ns + 2 * e->params.gap_ns);
+    // Without a broker's records, a node that starts now waits only as for a lease of two gaps.
+    renewal_cut_lease(e, leases_through_broker(e) ? NEVER : e->now_ns + 2 * e->params.gap_ns);
     renewal_link_down(e);
     e->lease.successor = NODE_ABSENT;
     e->lease.confirm_by_ns = e->lease.allowed_ns = NEVER;
@@ -470,7 +462,7 @@ static void handle_response(struct engine *e, node_id sender, const struct messa
     }
 }
 
-// --- Other claimants and leaders (rules L4, L6) --------------------------------------------------
+// --- Other claimants and leaders (rule L4) -------------------------------------------------------
 
 static void receive_as_claimant(struct engine *e, const struct message *m, struct effects *fx)
 {
@@ -482,29 +474,6 @@ static void receive_as_claimant(struct engine *e, const struct message *m, struc
     // message is. In a tie, which the random part of an epoch makes rare, both claimants give up.
     if (m->type == MESSAGE_BEAT || m->epoch >= e->lease.epoch) {
         lease_abandon(e, UNTAG_HANDOVER, fx);
-    }
-}
-
-// Handles a claim while this node has the lease.
-static void handle_claim(struct engine *e, const struct message *claim, struct effects *fx)
-{
-    // A heartbeat makes an ordinary claimant give up. That is also enough for a forced claim that
-    // is older than this node's term, and so was meant for an earlier leader.
-    if (!claim->lease.forced || claim->epoch < e->lease.first_epoch) {
-        lease_schedule_heartbeat(e);
-        return;
-    }
-
-    // The claimant has `rules` 4, and was notified that this node is gone. It will not wait for
-    // `until` (rule L6).
-    if (e->lease.state == LEASE_LEADING) {
-        emit_note(fx, NOTE_FORCED_OUT, claim->node);
-    }
-    if (e->lease.retains) {
-        await_work(e, LEASE_STOPPING, UNTAG_HANDOVER, claim->node, fx);
-        lease_schedule_heartbeat(e); // only heartbeats hold the claimant off while the work stops
-    } else {
-        abandon(e, UNTAG_HANDOVER, claim->node, fx);
     }
 }
 
@@ -575,7 +544,7 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
     }
 
     if (m->type == MESSAGE_CLAIM) {
-        handle_claim(e, m, fx);
+        lease_schedule_heartbeat(e); // a heartbeat makes the claimant give up
     } else if (m->type == MESSAGE_BEAT) {
         handle_rival(e, sender, m, fx);
     } else if (m->type == MESSAGE_RELEASE) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// This node's own claim and role: their begin, hand-over and end (rules L2, L4 to L7, L9).
+// This node's own claim and role: their begin, hand-over and end (rules L2, L4, L5, L7, L9).
 #ifndef CORE_LEASE_LEASE_H
 #define CORE_LEASE_LEASE_H
 

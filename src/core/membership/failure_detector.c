@@ -242,7 +242,7 @@ void failure_detector_present(struct engine *e, const struct peer *peer, struct 
         node->heard = false;
         note_start(e, id, fx);
     }
-    node->present = node->knows_leases = true;
+    node->present = true;
     node->incarnation = peer->incarnation;
     mark_alive(e, id, fx);
 }
@@ -307,7 +307,7 @@ static void note_kind(struct engine *e, node_id id, const struct message *m)
         node->heard = true;
     }
     if (message_is_lease_type(m->type)) {
-        node->is_actord = node->knows_leases = true;
+        node->is_actord = true;
         node->timed_out = false;
     } else if (m->type == MESSAGE_VERS) {
         node->is_actord = true;

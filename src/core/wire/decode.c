@@ -474,9 +474,7 @@ static enum drop read_lease_key(struct reader *r, enum key key, bool is_view_cha
     if (key == KEY_ALONE || key == KEY_BACKED) {
         return read_bool(r, key == KEY_ALONE ? &lease->alone : &lease->backed);
     }
-    return read_bool(r, key == KEY_FORCED ? &lease->forced
-                        : key == KEY_LATE ? &lease->confirm
-                                          : &lease->offer);
+    return read_bool(r, key == KEY_LATE ? &lease->confirm : &lease->offer);
 }
 #else
 #define read_lease_key(r, key, is_view_channel, m) skip_item(r, 1)

@@ -307,7 +307,6 @@ static void list_optional_keys(const struct message *m, enum key optional[OPTION
         {KEY_EPOCH, !is_lease && m->epoch > 0},
         {KEY_FOR, m->type == MESSAGE_RELEASE && m->lease.for_ms > 0},
         {KEY_DEPUTY, is_lease && !name_is_none(m->lease.deputy)},
-        {KEY_FORCED, is_lease && m->lease.forced},
         {KEY_LATE, is_lease && m->lease.confirm},
         {KEY_HEARD, is_lease && m->lease.heard > 0},
         {KEY_OFFER, is_lease && m->lease.offer},

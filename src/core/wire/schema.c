@@ -42,7 +42,6 @@ const struct name schema_key_names[KEYS_NAMED] = {
     [KEY_OWNS] = {"owns", 4},
     [KEY_WANTS] = {"wants", 5},
     [KEY_DEPUTY] = {"deputy", 6},
-    [KEY_FORCED] = {"forced", 6},
     [KEY_LATE] = {"late", 4},
     [KEY_HEARD] = {"heard", 5},
     [KEY_OFFER] = {"offer", 5},

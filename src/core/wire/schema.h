@@ -45,7 +45,6 @@ enum key {
     KEY_OWNS,
     KEY_WANTS,
     KEY_DEPUTY,
-    KEY_FORCED,
     KEY_LATE,
     KEY_HEARD,
     KEY_OFFER,

@@ -265,7 +265,6 @@ enum actor_log_level events_level(enum note note)
         return ACTOR_LOG_WARNING;
     case NOTE_LEASE_EXPIRED:
     case NOTE_OTHER_LEADER:
-    case NOTE_FORCED_OUT:
     case NOTE_INCUMBENT:
     case NOTE_SILENT_DEPUTY:
         return ACTOR_LOG_NOTICE;

@@ -257,8 +257,6 @@ static const struct {
                             "sent no heartbeat for a whole lease -> it is considered failed"},
     [NOTE_OTHER_LEADER] = {EXPLAIN_STEADY, true,
                            "leads too, with a higher epoch -> this node yields"},
-    [NOTE_FORCED_OUT] = {EXPLAIN_STEADY, true,
-                         "was notified that this node is gone -> this node yields"},
     [NOTE_NO_SUCCESSOR] =
         {EXPLAIN_STEADY, true,
          "did not answer the hand-over or cannot lead yet -> this node keeps the role"},

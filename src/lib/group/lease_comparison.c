@@ -12,9 +12,7 @@ static bool shares_job(const struct actor *actor, const struct message *heartbea
     if (actor->requests.engine_use != ROLE_USE_REQUESTED || actor->voting != NULL) {
         return false;
     }
-    // A program with `rules` 4 has another default lease, which only its upgrade changes.
-    return heartbeat->lease.work &&
-           engine_rules_of(actor->engine, heartbeat->node) >= RULES_PATIENT;
+    return heartbeat->lease.work;
 }
 
 void lease_comparison_heartbeat(struct actor *actor, const struct message *heartbeat)

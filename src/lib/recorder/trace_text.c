@@ -101,7 +101,6 @@ static void put_lease(struct out *out, const struct message *m)
              m->type == MESSAGE_WAIT ? m->node : NAME_NONE);
     put_name(out, m->lease.deputy.len > 0 ? " deputy " : "", m->lease.deputy);
     put_name(out, m->successor.len > 0 ? " heir " : "", m->successor);
-    put(out, m->lease.forced ? " forced" : "");
     put(out, m->lease.confirm ? " late" : "");
     put(out, m->lease.offer ? " offer" : m->lease.heard > 0 ? " heard" : "");
     put(out, m->lease.heard > 0 && m->lease.for_ms > 0 ? " not yet" : "");

@@ -23,8 +23,8 @@ enum {
 _Static_assert(SEAL_OVERHEAD_BYTES == 1 + NONCE_BYTES + TAG_BYTES,
                "the overhead must equal the size of marker, nonce and tag");
 
-// A flag in the packet's incarnation field: the sender supports challenge-response handshakes.
-// It is not read, but release 0.13.0 drops a packet without it (rule K1).
+// Part of the format: this bit of a packet's incarnation field is always set (rule K1). A receiver
+// may drop a packet without it, and would then run the group's job beside this node.
 #define HAS_HANDSHAKES (UINT64_C(1) << 63)
 
 struct seal {

@@ -101,7 +101,7 @@ static uint64_t lease_bytes(const struct message *m)
            (m->successor.len > 0 ? 5 + text_bytes(m->successor.len) : 0) +
            (lease->heard > 0 ? 6 + header_bytes((uint64_t)lease->heard) : 0) +
            (lease->next_ms > 0 ? 5 + header_bytes(lease->next_ms) : 0) +
-           (lease->asked.len > 0 ? 4 + text_bytes(lease->asked.len) : 0) + (lease->forced ? 8 : 0) +
+           (lease->asked.len > 0 ? 4 + text_bytes(lease->asked.len) : 0) +
            (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
 }
 

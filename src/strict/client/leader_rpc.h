@@ -36,7 +36,7 @@ struct rpc_response {
     enum raft_result result; // RAFT_ACCEPTED on success, otherwise the reason for the refusal
     // For a read: the log index that must be applied before the read is served. For a change: the
     // index of its log entry, or 0 if it was not logged. With RAFT_CHANGING: the id of the voter
-    // that the new majority lacks, or 0. Release 0.13.0 would reject a new value of `result`.
+    // that the new majority lacks, or 0. A receiver rejects an unknown value of `result`.
     uint64_t index;
 };
 

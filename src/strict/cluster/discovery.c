@@ -10,8 +10,8 @@
 #include <string.h>
 
 // The prefix of a hello (a node's discovery announcement). The whole format is "strict 1 ID CLUSTER
-// EXPECT VERSION FLAGS ENDPOINT...", with hexadecimal ids. The flag n is always written, because
-// release 0.13.0 adds no node without it. It is not required, because stored records may lack it.
+// EXPECT VERSION FLAGS ENDPOINT...", with hexadecimal ids. The flag n is part of the format, and
+// is always written. It is not required, because stored records may lack it.
 static const char begin[] = "strict 1 ";
 
 size_t discovery_write_hello(const struct hello *hello, char *text, size_t size)

@@ -15,7 +15,7 @@ enum {
     FLAG_OK = 1,
     FLAG_PRE = 2,
     FLAG_BY_TRANSFER = 4,
-    FLAG_ALWAYS = 8, // release 0.13.0 ignores a message without it
+    FLAG_ALWAYS = 8, // part of the format: always set, since a receiver may demand it
     FLAG_PAIR = 16,
     // In an append: the leader tells the receiver that its recovery from data loss is complete. The
     // `index_hint` field then holds the id of that recovery (`catch_up`).
@@ -125,7 +125,7 @@ static bool reserve_entries(struct raft_entry **entries, uint32_t *capacity, uin
 bool raft_codec_decode(struct raft_message *message, struct raft_entry **entries,
                        uint32_t *capacity, const uint8_t *bytes, size_t len)
 {
-    if (len < HEAD_BYTES || bytes[0] >= RAFT_MESSAGE_TYPES || (bytes[1] & FLAG_ALWAYS) == 0) {
+    if (len < HEAD_BYTES || bytes[0] >= RAFT_MESSAGE_TYPES) {
         return false;
     }
     read_head(message, bytes);
