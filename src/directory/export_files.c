@@ -5,9 +5,10 @@
 #include "daemon/agent/file_wait.h"
 #include "daemon/agent/module.h"
 
+#include "base/os/atomic_file.h"
 #include "base/os/clock.h"
 #include "daemon/agent/uv_handle.h"
-#include "daemon/base/atomic_file.h"
+#include "daemon/base/log.h"
 #include "hosts_block.h"
 #include "render.h"
 
@@ -187,7 +188,7 @@ static enum status open_exporter(struct agent *agent, void **self)
 
 static bool open_file(struct export_file *file, const char *path, atomic_file_merge_fn *merge)
 {
-    file->writer = path != NULL ? atomic_file_new_shared(path, merge) : NULL;
+    file->writer = path != NULL ? atomic_file_new_shared(path, merge, log_file_outcome) : NULL;
     return path == NULL || file->writer != NULL;
 }
 

@@ -2,9 +2,8 @@
 // Tests files that are replaced atomically, in the background. The newest text wins, only a regular
 // file is replaced, and a failed write does not prevent later ones. Each test has a writer for the
 // file "x" in a new temporary directory.
-#include "daemon/base/atomic_file.h"
+#include "base/os/atomic_file.h"
 
-#include "daemon/base/log.h"
 #include "harness/test.h"
 
 #include <sched.h>
@@ -17,13 +16,21 @@
 static char directory[64], path[96];
 static struct atomic_file *writer;
 
+static int reports[4], report_count;
+
+static void on_report(const char *reported_path, int error)
+{
+    (void)reported_path;
+    reports[report_count++ % 4] = error;
+}
+
 static void set_up(void)
 {
-    log_open();
+    report_count = 0;
     strcpy(directory, "/tmp/test-saver-XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(directory));
     snprintf(path, sizeof path, "%s/x", directory);
-    writer = atomic_file_new(path);
+    writer = atomic_file_new(path, on_report);
     ck_assert_ptr_nonnull(writer);
 }
 
@@ -91,12 +98,17 @@ TEST(replaced_file_keeps_its_mode_and_leaves_no_temporary_file)
 TEST(failed_write_is_reported_and_a_later_write_succeeds)
 {
     ck_assert_int_eq(rmdir(directory), 0);
-    atomic_file_write(writer, strdup("lost"));
-    ck_assert_int_eq(wait_until_done(writer), ATOMIC_FILE_FAILED);
+    for (int i = 0; i < 2; i++) {
+        atomic_file_write(writer, strdup("lost"));
+        ck_assert_int_eq(wait_until_done(writer), ATOMIC_FILE_FAILED);
+        ck_assert_int_eq(atomic_file_error(writer), ENOENT);
+    }
     ck_assert_int_eq(mkdir(directory, 0700), 0);
     atomic_file_write(writer, strdup("written"));
     ck_assert_int_eq(wait_until_done(writer), ATOMIC_FILE_WRITTEN);
     ck_assert_str_eq(read_file(), "written");
+    ck_assert_int_eq(report_count, 2); // the second failure falls into the same minute
+    ck_assert(reports[0] == ENOENT && reports[1] == 0);
 }
 
 // A user may name /dev/stdout, which is such a link, and must not be replaced.
@@ -115,7 +127,7 @@ TEST(new_writer_is_not_overtaken_by_a_freed_writer_of_the_same_file)
     for (int i = 0; i < 200; i++) {
         atomic_file_write(writer, strdup("of the one before"));
         atomic_file_free(writer);
-        writer = atomic_file_new(path);
+        writer = atomic_file_new(path, on_report);
         atomic_file_write(writer, strdup("newer"));
         ck_assert_int_eq(wait_until_done(writer), ATOMIC_FILE_WRITTEN);
         ck_assert_str_eq(read_file(), "newer");

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The journal and the register's store, on real files. The linker's --wrap lets a test count the
 // flushes, and kill the process between any two steps of a write.
+#include "base/os/atomic_file.h"
 #include "base/util/time_units.h"
-#include "daemon/base/atomic_file.h"
 #include "daemon/journal/segments.h"
 #include "daemon/register/store/register_store.h"
 #include "harness/test.h"

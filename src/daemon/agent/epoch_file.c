@@ -4,7 +4,7 @@
 #include "epoch_file.h"
 
 #include "agent.h"
-#include "daemon/base/atomic_file.h"
+#include "base/os/atomic_file.h"
 #include "daemon/base/log.h"
 
 #include <errno.h>
@@ -69,7 +69,8 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
     if (!stored_record_path(group->agent, group->settings->name, "epoch", path)) {
         return;
     }
-    *file = (struct epoch_file){.writer = atomic_file_new(path), .stored = read_epoch(path)};
+    *file = (struct epoch_file){.writer = atomic_file_new(path, log_file_outcome),
+                                .stored = read_epoch(path)};
     *has_memory &= file->writer != NULL;
 }
 

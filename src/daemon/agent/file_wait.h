@@ -4,7 +4,7 @@
 #ifndef DAEMON_AGENT_FILE_WAIT_H
 #define DAEMON_AGENT_FILE_WAIT_H
 
-#include "daemon/base/atomic_file.h"
+#include "base/os/atomic_file.h"
 
 #include "asyncactor/actor.h"
 

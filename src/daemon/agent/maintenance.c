@@ -3,8 +3,8 @@
 // taken it out of the group.
 #include "maintenance.h"
 
+#include "base/os/atomic_file.h"
 #include "base/os/thread.h"
-#include "daemon/base/atomic_file.h"
 #include "daemon/base/log.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "stored_record.h"
 
-#include "daemon/base/atomic_file.h"
+#include "base/os/atomic_file.h"
 #include "daemon/base/log.h"
 #include "daemon/base/state_directory.h"
 
@@ -71,7 +71,7 @@ json_t *stored_record_open(struct stored_record *record, const struct agent_grou
     if (!stored_record_path(group->agent, group->settings->name, kind, path)) {
         return NULL;
     }
-    record->file = atomic_file_new(path);
+    record->file = atomic_file_new(path, log_file_outcome);
     *has_memory &= record->file != NULL;
     // When a group is rejoined, its last write may not have reached the file.
     char *pending = record->file != NULL ? atomic_file_pending(record->file) : NULL;

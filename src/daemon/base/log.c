@@ -2,6 +2,7 @@
 #include "log.h"
 
 #include "async_writer.h"
+#include "base/os/atomic_file.h"
 #include "base/os/clock.h"
 #include "log_limit.h"
 
@@ -140,4 +141,18 @@ void log_failure_end(struct log_failure *failure, const char *format, ...)
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
     log_line(NULL, ACTOR_LOG_NOTICE, line);
+}
+
+void log_file_outcome(const char *path, int error)
+{
+    char line[FAILURE_LINE_MAX];
+    if (error == 0) {
+        snprintf(line, sizeof line, "%s is writable again", path);
+    } else if (error == ATOMIC_FILE_IRREGULAR) {
+        snprintf(line, sizeof line, "%s cannot be replaced: not a regular file", path);
+    } else {
+        snprintf(line, sizeof line, "%s cannot be written: %s; the file is unchanged", path,
+                 strerror(error));
+    }
+    log_line(NULL, error == 0 ? ACTOR_LOG_NOTICE : ACTOR_LOG_WARNING, line);
 }

@@ -34,4 +34,7 @@ __attribute__((format(printf, 2, 3))) void log_failure_warn(struct log_failure *
 __attribute__((format(printf, 2, 3))) void log_failure_end(struct log_failure *failure,
                                                            const char *format, ...);
 
+// Logs the outcome of a file's replacement. Has the type atomic_file_report_fn.
+void log_file_outcome(const char *path, int error);
+
 #endif

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "state_directory.h"
 
-#include "atomic_file.h"
+#include "base/os/atomic_file.h"
 #include "base/util/hash.h"
 
 #include <ctype.h>

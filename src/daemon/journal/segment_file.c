@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "segment_file.h"
 
+#include "base/os/atomic_file.h"
 #include "base/util/time_units.h"
-#include "daemon/base/atomic_file.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -7,7 +7,7 @@
 #ifndef DAEMON_JOURNAL_SEGMENTS_H
 #define DAEMON_JOURNAL_SEGMENTS_H
 
-#include "daemon/base/atomic_file.h"
+#include "base/os/atomic_file.h"
 #include "journal_line.h"
 
 enum { SEGMENT_BYTES = 250000, SEGMENTS_MAX = 128, SEGMENTS_IN_MEMORY_MAX = 16 };

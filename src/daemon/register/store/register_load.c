@@ -3,9 +3,10 @@
 // does no harm to read a line that the snapshot already covers.
 #include "register_store.h"
 
+#include "base/os/atomic_file.h"
 #include "base/util/time_units.h"
 #include "daemon/agent/stored_record.h"
-#include "daemon/base/atomic_file.h"
+#include "daemon/base/log.h"
 #include "daemon/journal/segments.h"
 #include "presence/row_absences.h"
 #include "register_text.h"
@@ -200,7 +201,7 @@ static bool find_files(struct snapshot *snapshot, const char *path)
             return false;
         }
     }
-    snapshot->file = atomic_file_new(path);
+    snapshot->file = atomic_file_new(path, log_file_outcome);
     return snapshot->file != NULL;
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "register_store.h"
 
+#include "base/os/atomic_file.h"
 #include "base/os/clock.h"
 #include "base/os/thread.h"
-#include "daemon/base/atomic_file.h"
 #include "daemon/journal/segments.h"
 #include "presence/row_absences.h"
 #include "register_text.h"

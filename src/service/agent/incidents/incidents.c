@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "incidents.h"
 
+#include "base/os/atomic_file.h"
 #include "base/os/clock.h"
 #include "base/util/hash.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/stored_record.h"
 #include "daemon/agent/uv_handle.h"
-#include "daemon/base/atomic_file.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/hooks/hooks.h"
 #include "daemon/verdict/monitor.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "atomic_file.h"
 
-#include "base/os/clock.h"
-#include "base/os/thread.h"
-#include "log.h"
+#include "clock.h"
+#include "ratelimit.h"
+#include "thread.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -33,12 +33,14 @@ struct atomic_file {
     atomic_file_merge_fn *merge; // NULL: the text is the whole file
     mode_t mode_mask;            // the permissions that the file may have
     bool is_abandoned;           // atomic_file_free() was called; the thread frees the object
-    struct log_failure failure;  // owned by the thread while it runs
-    char *temp_path;             // path of the temporary file
+    int error;                   // of the last finished write
+    atomic_file_report_fn *report;
+    struct ratelimit reports; // owned by the thread while it runs
+    char *temp_path;          // path of the temporary file
     char path[];
 };
 
-// Protects the list `files`, and all fields of struct atomic_file except the last three.
+// Protects the list `files`, and all fields of struct atomic_file except the last four.
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct atomic_file *files;
 
@@ -168,20 +170,39 @@ static int update_shared(const struct atomic_file *file, const char *text)
     return error;
 }
 
+// Returns 0 or an errno.
+static int store(const struct atomic_file *file, const char *text)
+{
+    if (!is_regular_or_absent(file->path)) {
+        return ATOMIC_FILE_IRREGULAR;
+    }
+    if (file->merge != NULL) {
+        return update_shared(file, text);
+    }
+    return replace(file, text, false);
+}
+
+// Whether a write's outcome is news: a failure once a minute, and the end of the failures.
+static bool must_report(struct atomic_file *file, int error)
+{
+    if (error != 0) {
+        return ratelimit_allow(&file->reports, clock_boottime_ns());
+    }
+    bool has_failed = file->reports.count > 0;
+    file->reports = (struct ratelimit){0};
+    return has_failed;
+}
+
 static void save(struct atomic_file *file, const char *text)
 {
-    bool is_file = is_regular_or_absent(file->path);
-    int error = !is_file              ? 0
-                : file->merge != NULL ? update_shared(file, text)
-                                      : replace(file, text, false);
-    if (!is_file) {
-        log_failure_warn(&file->failure, "%s cannot be replaced: not a regular file", file->path);
-    } else if (error != 0) {
-        log_failure_warn(&file->failure, "%s cannot be written: %s; the file is unchanged",
-                         file->path, strerror(error));
-    } else {
-        log_failure_end(&file->failure, "%s is writable again", file->path);
+    int error = store(file, text);
+    if (file->report != NULL && must_report(file, error)) {
+        file->report(file->path, error);
     }
+
+    pthread_mutex_lock(&lock);
+    file->error = error;
+    pthread_mutex_unlock(&lock);
 }
 
 // --- The thread ----------------------------------------------------------------------------------
@@ -254,7 +275,7 @@ static struct atomic_file *new_file(const char *path)
 // writing, as happens when a group is rejoined. Two writer threads would overwrite each other's
 // output.
 static struct atomic_file *open_file(const char *path, atomic_file_merge_fn *merge,
-                                     mode_t mode_mask)
+                                     mode_t mode_mask, atomic_file_report_fn *report)
 {
     pthread_mutex_lock(&lock);
     struct atomic_file *file = files;
@@ -267,6 +288,7 @@ static struct atomic_file *open_file(const char *path, atomic_file_merge_fn *mer
         if (file != NULL) {
             file->merge = merge;
             file->mode_mask = mode_mask;
+            file->report = report;
             file->next = files;
             files = file;
         }
@@ -277,14 +299,15 @@ static struct atomic_file *open_file(const char *path, atomic_file_merge_fn *mer
     return file;
 }
 
-struct atomic_file *atomic_file_new(const char *path)
+struct atomic_file *atomic_file_new(const char *path, atomic_file_report_fn *report)
 {
-    return open_file(path, NULL, STATE_FILE_MODE);
+    return open_file(path, NULL, STATE_FILE_MODE, report);
 }
 
-struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_fn *merge)
+struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_fn *merge,
+                                           atomic_file_report_fn *report)
 {
-    return open_file(path, merge, 07777);
+    return open_file(path, merge, 07777, report);
 }
 
 void atomic_file_write(struct atomic_file *file, char *text)
@@ -323,11 +346,24 @@ char *atomic_file_pending(const struct atomic_file *file)
 enum atomic_file_state atomic_file_state(const struct atomic_file *file)
 {
     pthread_mutex_lock(&lock);
-    enum atomic_file_state state = file->is_writing           ? ATOMIC_FILE_WRITING
-                                   : file->failure.is_failing ? ATOMIC_FILE_FAILED
-                                                              : ATOMIC_FILE_WRITTEN;
+    enum atomic_file_state state = file->is_writing   ? ATOMIC_FILE_WRITING
+                                   : file->error != 0 ? ATOMIC_FILE_FAILED
+                                                      : ATOMIC_FILE_WRITTEN;
     pthread_mutex_unlock(&lock);
     return state;
+}
+
+int atomic_file_error(const struct atomic_file *file)
+{
+    pthread_mutex_lock(&lock);
+    int error = file->error;
+    pthread_mutex_unlock(&lock);
+    return error;
+}
+
+const char *atomic_file_path(const struct atomic_file *file)
+{
+    return file->path;
 }
 
 bool atomic_file_any_is_writing(void)
