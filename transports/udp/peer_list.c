@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: MIT
 #include "peer_list.h"
 
-#include "address_file.h"
 #include "base/format/url.h"
+#include "base/os/atomic_file.h"
 #include "base/os/endpoint.h"
 #include "base/os/resolver.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 // --- Addresses ---------------------------------------------------------------------------------
 
@@ -65,10 +67,13 @@ static void add_address(struct listed_peer *peer, const struct sockaddr *from, s
 
 // --- Stored addresses --------------------------------------------------------------------------
 
+// The address file keeps the addresses of the peers' names across restarts. Each line is
+// "NAME ADDRESS".
+enum { ADDRESS_LINES_MAX = 1024, ADDRESS_LINE_BYTES = 320 };
+
 // A link-local address is of no use without its interface, whose index may change at a restart.
-static void on_stored(void *context, const char *name, const char *ip)
+static void add_stored_address(struct peer_list *list, const char *name, const char *ip)
 {
-    struct peer_list *list = context;
     for (struct listed_peer *peer = list->peers; peer < list->peers + list->count; peer++) {
         struct endpoint stored;
         if (peer->is_name && strcmp(peer->host, name) == 0 &&
@@ -77,6 +82,30 @@ static void on_stored(void *context, const char *name, const char *ip)
             add_address(peer, &stored.any, stored.len);
         }
     }
+}
+
+// A missing or unreadable file counts as empty, and an incomplete line is ignored.
+static void read_addresses(struct peer_list *list, const char *path)
+{
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0) {
+        return;
+    }
+    FILE *stream = fdopen(fd, "r");
+    if (stream == NULL) {
+        close(fd);
+        return;
+    }
+
+    char line[ADDRESS_LINE_BYTES];
+    for (int i = 0; i < ADDRESS_LINES_MAX && fgets(line, sizeof line, stream) != NULL; i++) {
+        char *space = strchr(line, ' '), *end = strchr(line, '\n');
+        if (space != NULL && end != NULL) {
+            *space = *end = '\0';
+            add_stored_address(list, line, space + 1);
+        }
+    }
+    fclose(stream);
 }
 
 // The file's name identifies the node and the link, because several may share the directory.
@@ -89,12 +118,12 @@ static int load_addresses(struct peer_list *list, int port, char error_text[HOST
     }
     snprintf(path, sizeof path, "%s/%s+%s+%d.addresses", config->state_directory, config->name,
              config->address, port);
-    list->file = address_file_new(path);
+    list->file = atomic_file_new(path, NULL);
     if (list->file == NULL) {
         host_error(error_text, "out of memory");
         return -ENOMEM;
     }
-    address_file_read(list->file, on_stored, list);
+    read_addresses(list, path);
     return 0;
 }
 
@@ -123,17 +152,17 @@ static void store_addresses(struct peer_list *list, bool has_changed)
     if (list->file == NULL) {
         return;
     }
-    int error = address_file_error(list->file);
+    int error = atomic_file_error(list->file);
     if (error != 0 && error != list->file_error) {
         host_log(list->config, ACTOR_LOG_WARNING,
                  "cannot write %s: %s; until the state directory is writable, a restart needs the "
                  "name service",
-                 address_file_path(list->file), strerror(error));
+                 atomic_file_path(list->file), strerror(error));
     }
     list->file_error = error;
     char *text = has_changed || error != 0 ? format_addresses(list) : NULL;
     if (text != NULL) {
-        address_file_write(list->file, text);
+        atomic_file_write(list->file, text);
     }
 }
 
@@ -214,7 +243,7 @@ void peer_list_close(struct peer_list *list)
     for (size_t i = 0; i < list->count; i++) {
         resolver_cancel(list->peers[i].resolver);
     }
-    address_file_free(list->file);
+    atomic_file_free(list->file);
     list->file = NULL;
     free(list->peers);
     list->peers = NULL;

@@ -29,8 +29,8 @@ struct peer_list {
     void *context;
     size_t count;
     struct listed_peer *peers;
-    struct address_file *file; // NULL: addresses are not stored
-    int file_error;            // the last write error that was logged
+    struct atomic_file *file; // NULL: addresses are not stored
+    int file_error;           // the last write error that was logged
 };
 
 // Parses the `peer` options in list->config. `port` is used for peers that name no port. Names
