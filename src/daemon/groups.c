@@ -22,11 +22,7 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
         return;
     }
     group_state_event(&group->state, event);
-    if (event->is_tentative) {
-        modules_tentative_event(group, event, json);
-    } else {
-        CALL_MODULES(group->agent, event, group, event, json);
-    }
+    CALL_MODULES(group->agent, event, group, event, json);
     if (event->type == ACTOR_EVENT_NAME_TAKEN) {
         log_printf(ACTOR_LOG_ERROR,
                    "group %s: the name %s is taken -> exiting (set another --name)", event->group,
@@ -84,15 +80,6 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     }
 }
 
-static void on_final_leave(void *context, struct actor *actor, const struct actor_event *event)
-{
-    char json[ACTOR_EVENT_JSON_MAX];
-    (void)actor;
-    if (actor_event_json(event, json, sizeof json) >= 0) {
-        modules_final_leave(context, event, json);
-    }
-}
-
 static void on_message(void *context, struct actor *actor, const char *sender, const void *payload,
                        size_t len)
 {
@@ -133,7 +120,6 @@ static int join_group(struct agent_group *group)
     }
     actor_config_set_told(config, on_message, group);
     actor_config_set_confirmed(config, false); // the agent's register confirms them
-    actor_config_set_final_leave(config, on_final_leave, group);
     actor_config_set_recorded(config, true);
     actor_config_set_enabled(config,
                              !agent_group_only_listens(group) && !group->settings->is_strict);

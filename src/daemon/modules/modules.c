@@ -81,30 +81,6 @@ bool modules_join(struct agent_group *group)
     return has_memory;
 }
 
-static void pass_event(struct agent_group *group, const struct actor_event *event, const char *json,
-                       bool is_for_register)
-{
-    for (int i = 0; i < MODULE_COUNT; i++) {
-        void *self = group->agent->modules[i].self;
-        bool is_register = all_modules[i] == &register_module;
-        if (self != NULL && all_modules[i]->event != NULL && is_register == is_for_register) {
-            all_modules[i]->event(self, group, event, json);
-        }
-    }
-}
-
-void modules_tentative_event(struct agent_group *group, const struct actor_event *event,
-                             const char *json)
-{
-    pass_event(group, event, json, false);
-}
-
-void modules_final_leave(struct agent_group *group, const struct actor_event *event,
-                         const char *json)
-{
-    pass_event(group, event, json, true);
-}
-
 bool modules_are_stopping(const struct agent_group *group)
 {
     for (int i = 0; i < MODULE_COUNT; i++) {

@@ -20,14 +20,6 @@ extern const struct module *const all_modules[];
 
 enum status modules_open(struct agent *agent);
 bool modules_join(struct agent_group *group);
-
-// A leader's leave reaches the register only once the questions have confirmed it (rule H6). The
-// other modules get the tentative events instead, since roles depend on them.
-void modules_tentative_event(struct agent_group *group, const struct actor_event *event,
-                             const char *json);
-void modules_final_leave(struct agent_group *group, const struct actor_event *event,
-                         const char *json);
-
 bool modules_are_stopping(const struct agent_group *group);
 bool modules_reload(struct agent_group *group, const struct group_settings *old);
 bool modules_are_busy(const struct agent *agent);

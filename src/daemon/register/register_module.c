@@ -129,6 +129,29 @@ static void on_late_left(void *context, const char *name)
     }
 }
 
+static void take_event(struct agent_group *group, const struct actor_event *event)
+{
+    struct group_register *self = active(group);
+    if (self == NULL) {
+        return;
+    }
+    if (event->type == ACTOR_EVENT_NAME_TAKEN) {
+        self->has_left = true; // the name's joins and leaves are the other process's
+        close_client(self);
+    } else {
+        member_driver_event(self, event);
+        wake_by(self, mute_driver_event(self, event));
+    }
+    wake_by(self, self->has_left ? 0 : self->members_ns);
+}
+
+// Takes a leader's leave once the questions have confirmed it (rule H6).
+static void on_final_leave(void *context, struct actor *actor, const struct actor_event *event)
+{
+    (void)actor;
+    take_event(context, event);
+}
+
 static void on_join(void *module, struct agent_group *group, bool *has_memory)
 {
     struct group_register *self = group->names = calloc(1, sizeof *self);
@@ -139,6 +162,7 @@ static void on_join(void *module, struct agent_group *group, bool *has_memory)
     }
     self->group = group;
     actor_config_set_late_left(group->settings->config, on_late_left, group);
+    actor_config_set_final_leave(group->settings->config, on_final_leave, group);
     self->link = events_link_of(group->agent->events_link, group->agent);
     self->has_stations = group->settings->has_stations;
     snprintf(self->topic, TOPIC_MAX, "%s/%s", actor_link_prefix(self->link), group->settings->name);
@@ -162,20 +186,14 @@ static void on_join(void *module, struct agent_group *group, bool *has_memory)
 static void on_event(void *module, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
-    struct group_register *self = active(group);
     (void)module;
     (void)json;
-    if (self == NULL) {
+    // The leader may have lost only its heartbeats. Roles must follow such a leave at once, but the
+    // register waits for on_final_leave() (rule H6).
+    if (event->is_tentative) {
         return;
     }
-    if (event->type == ACTOR_EVENT_NAME_TAKEN) {
-        self->has_left = true; // the name's joins and leaves are the other process's
-        close_client(self);
-    } else {
-        member_driver_event(self, event);
-        wake_by(self, mute_driver_event(self, event));
-    }
-    wake_by(self, self->has_left ? 0 : self->members_ns);
+    take_event(group, event);
 }
 
 static void on_message(void *module, struct agent_group *group, const char *sender,
