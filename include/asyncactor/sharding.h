@@ -49,13 +49,6 @@ uint32_t actor_shard_of(const void *key, size_t len, uint32_t count);
 typedef void actor_shard_fn(void *context, uint32_t shard, const char *name, const char *owner);
 uint32_t actor_shard_owners(const struct actor *actor, actor_shard_fn *tell, void *context);
 
-// Returns how many nodes, including this one, are ready to work on the shards of this layout.
-uint32_t actor_shard_members(const struct actor *actor);
-
-// Writes the name of a node that uses another layout than this one, or "". Returns the length, or
-// ACTOR_EINVAL if `size` is below 65.
-int actor_other_layout(const struct actor *actor, char *name, size_t size);
-
 #ifdef __cplusplus
 }
 #endif

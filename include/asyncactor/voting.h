@@ -18,27 +18,11 @@ extern "C" {
 // 2.5 s. A failed call makes actor_new() fail even if a later call succeeds.
 int actor_config_add_voter(struct actor_config *config, const char *name);
 
-// Returns the number of voters; 0 if voting is off.
-unsigned actor_config_voters(const struct actor_config *config);
-
-// Returns the name of a voter, which belongs to the configuration, or NULL after the last.
-const char *actor_config_voter(const struct actor_config *config, unsigned index);
-
-// Returns the node's name, which belongs to `link`, if there are voters and it is not among them.
-// Otherwise returns NULL.
-const char *actor_config_non_voter(const struct actor_config *config,
-                                   const struct actor_link_config *link);
-
 // Sets the MQTT broker that decides between two halves of an even number of voters. All voters need
 // the same one. The URL has the form of actor_link_config_add_url(). If it names the link's broker
 // and has neither login nor options, it gets those of the link. Default, and NULL: the link's
 // broker, if it has exactly one and that is not on loopback.
 int actor_config_set_witness(struct actor_config *config, const char *url);
-
-// Returns the URL, without its password, of the witness that a group would use on such a link, or
-// NULL if it would use none. The string belongs to one of the two configurations.
-const char *actor_config_witness(const struct actor_config *config,
-                                 const struct actor_link_config *link);
 
 enum actor_redundancy {
     ACTOR_REDUNDANCY_OFF,     // the group does not vote
@@ -71,18 +55,10 @@ enum actor_redundancy actor_config_redundancy(const struct actor_config *config,
                                               const struct actor_link_config *link,
                                               actor_weakness_fn *callback, void *context);
 
-// Whether that node, which may be this one, is a voter whose votes this node sees at present.
-bool actor_is_voting(const struct actor *actor, const char *node);
-
 // Lets this voter lead on its own vote, until a majority votes for it, it receives another leader's
 // heartbeat, or it leaves the group. The caller guarantees that no other voter can lead meanwhile.
 // Returns ACTOR_EUNSUPPORTED if this node is not a voter.
 int actor_override_quorum(struct actor *actor);
-
-// Says whether this node can do a leader's work; the default is true. A leader that cannot, and
-// whose role rests on the witness, gives way to a voter that competes for it. Returns
-// ACTOR_EUNSUPPORTED without voting.
-int actor_set_serving(struct actor *actor, bool is_serving);
 
 #ifdef __cplusplus
 }
