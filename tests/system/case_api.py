@@ -124,6 +124,8 @@ def api_page(world: World) -> None:
 
     answer, page = get()
     check(answer.status == 200 and page.startswith(b"<!doctype html>"), f"status {answer.status}")
+    # The page is sent uncompressed, and must load within 10 s over a throttled mobile link of 64 kbit/s.
+    check(len(page) <= 80_000, f"it has {len(page)} bytes")
     policy = answer.headers["Content-Security-Policy"]
     check("default-src 'none'" in policy, policy)
     for inside in re.findall(rb"<(?:style|script)>(.*?)</(?:style|script)>", page, re.DOTALL):
