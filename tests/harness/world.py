@@ -79,6 +79,7 @@ class World:
 
     def __init__(self, name: str, timing: Timing = QUICK) -> None:
         self.name = name
+        self.has_failed = False  # known when `stack` is closed
         self.timing = timing
         self.stack = contextlib.ExitStack()
         self.dir = pathlib.Path(self.stack.enter_context(
@@ -324,6 +325,7 @@ def judge(world: World, case: Callable[[World], None]) -> None:
             attempt(judges.check_no_grave_phrase, one.nodes, one.awaited)
             attempt(judges.check_no_flood, one.nodes)
             attempt(judges.check_events, one.nodes)
+        world.has_failed = bool(errors)
     if errors:
         raise worst(errors)
 

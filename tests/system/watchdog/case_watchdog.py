@@ -10,7 +10,7 @@ import subprocess
 from collections.abc import Callable
 
 from cases import case
-from clock import IS_MEASURING, check, longest_stall, now
+from clock import IS_MEASURING, check, check_unless_stalled, longest_stall, now
 from lan import PATH, Lan
 from machine import Machine, build_image
 from world import World
@@ -43,6 +43,8 @@ SLOW = "echo sleep 12 >/run/stop"  # longer than the lease, the allowance and th
 DETACH = """mkdir /run/v1; mount -t cgroup -o freezer none /run/v1; cd /run/v1; mkdir f; echo FROZEN >f/freezer.state
 echo 'mkdir /run/detached && echo $$ >/run/v1/f/tasks; exit 0' >/run/stop; actorctl handover --steady --timeout 1
 until [ -e /run/detached ]; do sleep 1; done"""
+# qemu's watchdog fires 2.6 s after the emulator has resumed from a long stall, and the guest writes meanwhile.
+LONG_STALL = 3
 WAITS = "waits 14 s for any previous leader's watchdog"
 EXPIRED, UNFED = "had not stopped after the end of its lease", "nothing fed it"
 
@@ -146,7 +148,8 @@ def watchdog_short(world: World) -> None:
     # These facts tell an early successor from a late reset, which a stalled emulator can cause.
     world.note(f"{new.name} wrote after {now() - cut:.1f} s, and the longest stall was {longest_stall(cut):.1f} s")
     site.await_writes(8)
-    check(site.writers(since) == old.name + new.name, f"the writes were {site.disk()[since:]}")
+    is_in_order = site.writers(since) == old.name + new.name
+    check_unless_stalled(is_in_order, f"the writes were {site.disk()[since:]}", LONG_STALL, cut)
 
 
 @case(seconds=90)

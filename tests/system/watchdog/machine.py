@@ -16,6 +16,7 @@ from processes import ACTORD, ROOT
 from world import World
 
 KERNEL = ACTORD.parent / "guest-kernel"
+CONSOLES = ACTORD.parent / "consoles"
 SLOW_INITS = "tracer_init_tracefs,trace_eval_init,ftrace_check_for_weak_functions,btf_module_init,slab_sysfs_init"
 KERNEL_LOCK = threading.Lock()
 # Kernels differ in which of the first two needs the other.
@@ -128,6 +129,10 @@ class Machine:
         self.process.kill()
         self.process.communicate()
         self.world.trace.append(f"the console of {self.name}:\n{self.log()[-6000:]}")
+        if self.world.has_failed:
+            kept = CONSOLES / self.world.dir.name
+            kept.mkdir(parents=True, exist_ok=True)
+            self.world.note(f"the whole console of {self.name} is in {shutil.copy(self.console, kept)}")
 
     def log(self) -> str:
         return self.console.read_text(errors="replace")
