@@ -4,6 +4,8 @@
 : "${logs:?}"
 # shellcheck source=build-aux/progress.sh
 . build-aux/progress.sh
+# shellcheck source=tests/harness/resume.sh
+. tests/harness/resume.sh
 
 # --- The table of stages ---
 
@@ -21,22 +23,24 @@ stage() {
 list_stages() {
     local name
     for name in "${stage_names[@]}"; do
-        printf '%-6s %-20s %s\n' "${tier_of[$name]}" "$name" "${title_of[$name]}"
+        printf '%-7s %-20s %s\n' "${tier_of[$name]}" "$name" "${title_of[$name]}"
     done
 }
 
-# select_stages [TIER|STAGE]...: sets `selected`.
+# select_stages [TIER|STAGE]...: sets `selected` to the stages that must run.
 select_stages() {
-    local word name named=" " tiers=" "
+    local word name named=" " tiers=" " resumes=
     selected=()
     for word in "${@:-quick}"; do
         case $word in
             --list) list_stages && exit ;;
             all) tiers+="quick ci all " ;;
-            quick | ci | long) tiers+="$word " ;;
+            release) tiers+="quick ci all release " resumes=yes ;;
+            long) tiers+="release long " ;;
+            quick | ci) tiers+="$word " ;;
             *)
                 if [[ " ${stage_names[*]} " != *" $word "* ]]; then
-                    echo "check: there is no stage \"$word\". Name a tier (quick, ci, all, long), or see ./check --list." >&2
+                    echo "check: there is no stage \"$word\". Name a tier (quick, ci, all, release, long), or see ./check --list." >&2
                     exit 2
                 fi
                 named+="$word "
@@ -46,6 +50,7 @@ select_stages() {
     for name in "${stage_names[@]}"; do
         [[ $named != *" $name "* && $tiers != *" ${tier_of[$name]} "* ]] || selected+=("$name")
     done
+    [ -z "$resumes" ] || recall_stages
 }
 
 is_selected() { [[ " ${selected[*]} " = *" $1 "* ]]; }
@@ -211,6 +216,7 @@ run_stage() (
     [ -z "$verdict" ] || echo "$verdict" >>"$log"
     read -r p f s < <(count "$log")
     echo "$p $f $s" >"$state/$1.count"
+    keep_result "$1" "$f"
     {
         echo "== $1: ${title_of[$1]}"
         echo "   $p passed, $f failed, $s skipped in $((SECONDS - start)) s, $cpu s of CPU time"
@@ -245,6 +251,10 @@ run_lane() {
 # Prints the tests that were rerun or skipped, the failures, and the total.
 summarize() {
     local name p f s passed=0 failed=0 skipped=0 inconclusive=0
+    for name in "${recalled[@]}"; do
+        grep -a '^skip ' "$logs/$name.log" | sed "s/^/$name: /" | cut -c -200
+        count "$logs/$name.log" >"$state/$name.count"
+    done
     for name in "${selected[@]}"; do
         grep -aE '^(inconclusive|skip) ' "$logs/$name.log" | sed "s/^/$name: /" | cut -c -200
         inconclusive=$((inconclusive + $(grep -ac '^inconclusive ' "$logs/$name.log")))
@@ -253,7 +263,7 @@ summarize() {
         echo "failed: stalls of the machine made $inconclusive tests inconclusive; run the tests on a quieter machine"
         failed=1
     fi
-    for name in "${selected[@]}"; do
+    for name in "${recalled[@]}" "${selected[@]}"; do
         read -r p f s < <(cat "$state/$name.count" || echo 0 1 0) # a stage that never ended has failed
         passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
         [ "$f" -eq 0 ] && continue
@@ -276,6 +286,7 @@ record_times() {
 # Ends the processes of an interrupted run, because background jobs ignore Ctrl-C.
 end_run() {
     local self=$BASHPID family
+    : >"$state/interrupted"
     mapfile -t family < <(family_of "$self")
     kill "${family[@]:1}" 2>/dev/null
     rm -rf "$state"
