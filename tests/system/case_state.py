@@ -2,6 +2,7 @@
 """The state directory: its default, the modes of its files, and commands on a disk that fails."""
 import os
 import pathlib
+import shutil
 import stat
 
 from case_missing import await_missing, stop
@@ -15,9 +16,9 @@ from subscriber import stored_agent
 from world import TOLERANT, World
 
 
-def start_at_home(world: World, *variables: str, options: tuple[str, ...] = (), bus: str = "bus") -> Node:
+def start_at_home(world: World, *variables: str, options: tuple[str, ...] = (), url: str = "") -> Node:
     prefix = ("env", "-u", "STATE_DIRECTORY", "-u", "XDG_STATE_HOME", f"HOME={world.dir}/home", *variables)
-    return start_agent(world, "a", *options, prefix=prefix, url=f"local:{world.dir}/{bus}")
+    return start_agent(world, "a", *options, prefix=prefix, url=url or f"local:{world.dir}/bus")
 
 
 def is_enabled(agent: Node) -> bool:
@@ -34,13 +35,43 @@ def default_state_directory(world: World) -> None:
     run(agent, "epoch", str(2**52))
     run(agent, "disable")
     stop(agent)
-    for how in {"bus": "other"}, {"options": ("--prefix", "other")}:
+    for how in {"url": f"local:{world.dir}/other"}, {"options": ("--prefix", "other")}:
         agent = start_at_home(world, **how)
         check(is_enabled(agent), f"the agent with {how} is disabled")
         world.wait("the stored epoch", 10, lambda agent=agent: ask(agent, "status")["groups"][0]["epoch"] > 2**52)
         stop(agent)
     agent = start_at_home(world, f"XDG_STATE_HOME={world.dir}/home/.local/state", f"HOME={world.dir}/absent")
     check(not is_enabled(agent), "the restart has enabled the agent")
+
+
+@case(seconds=3)
+def respelled_url_keeps_the_state(world: World) -> None:
+    """A new folder serves each spelling. One of release 0.14.0 keeps its name, and its own spelling prefers it."""
+    folders = world.dir / "home/.local/state/actord"
+    folders.mkdir(parents=True)
+
+    def is_enabled_at(url: str, then: str = "status") -> bool:
+        agent = start_at_home(world, url=url)
+        answer = is_enabled(agent)
+        ctl(agent, then)
+        stop(agent)
+        return answer
+
+    port = world.start_broker().port
+    check(is_enabled_at(f"mqtt://LocalHost:{port}/", then="disable"), "a new agent is disabled")
+    check(not is_enabled_at(f"MQTT://localhost:{port}"), "another spelling has lost the state")
+
+    # Nothing listens on port 1. The names are those that 0.14.0 has made.
+    disabled, enabled = folders / "mqtt-LOCALHOST-1--actor-008682cb", folders / "mqtt-localhost-1-actor-706a1d06"
+    for folder in disabled, enabled:
+        folder.mkdir()
+    shutil.copy(next(folders.glob("*/g+a.disabled")), disabled)
+    before = set(folders.iterdir())
+    check(is_enabled_at("mqtt://localhost:1"), "the folder of another spelling is preferred")
+    check(not is_enabled_at("mqtt://LOCALHOST:1/"), "the folder of 0.14.0 is not found")
+    os.utime(enabled, (1, 1))
+    check(not is_enabled_at("mqtt://Localhost:1"), "a third spelling has not taken the folder that was written last")
+    check(set(folders.iterdir()) == before, list(folders.iterdir()))
 
 
 @case(seconds=3)

@@ -2,13 +2,11 @@
 #include "state_directory.h"
 
 #include "base/os/atomic_file.h"
-#include "base/util/hash.h"
+#include "state_name.h"
 
-#include <ctype.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -59,37 +57,57 @@ static bool find_base(char path[PATH_MAX])
     return enter(path, ".local") && enter(path, "state");
 }
 
-// Groups of one name on two brokers are unrelated. The URL's login and options do not count, so the
-// state outlasts a new password, certificate or peer.
-static void name_link(char name[NAME_MAX], const char *url, const char *prefix)
+// Changes `name` to the folder in `parent` that was written last among those for any spelling of
+// the URL, if there is one.
+static void find_respelled(char name[STATE_NAME_BYTES], const char *parent, const char *url,
+                           const char *prefix)
 {
-    const int scheme_len = (int)strcspn(url, ":");
-    const char *host = url + scheme_len + strspn(url + scheme_len, ":/");
-    const char *at = memrchr(host, '@', strcspn(host, "/?"));
-    if (at != NULL) {
-        host = at + 1;
+    DIR *directory = opendir(parent);
+    if (directory == NULL) {
+        return;
     }
 
-    char link[PATH_MAX];
-    snprintf(link, sizeof link, "%.*s-%.*s-%s", scheme_len, url, (int)strcspn(host, "?"), host,
-             prefix);
-    snprintf(name, NAME_MAX, "%.48s-%08" PRIx32, link, fnv1a32_text(link));
-    for (char *c = name; *c != '\0'; c++) {
-        if (!isalnum((unsigned char)*c) && *c != '.') {
-            *c = '-';
+    time_t newest_s = -1;
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+        struct stat status;
+        if (!state_name_matches(entry->d_name, url, prefix)) {
+            continue;
+        }
+        if (fstatat(dirfd(directory), entry->d_name, &status, 0) == 0 &&
+            status.st_mtime > newest_s) {
+            newest_s = status.st_mtime;
+            snprintf(name, STATE_NAME_BYTES, "%.*s", STATE_NAME_BYTES - 1, entry->d_name);
         }
     }
+    closedir(directory);
+}
+
+// Release 0.14.0 made one folder for each spelling of a URL. These folders keep their names.
+static void choose_folder(char name[STATE_NAME_BYTES], const char *parent, const char *url,
+                          const char *prefix)
+{
+    // The folder of this very spelling comes first, since another one may be another agent's.
+    char path[PATH_MAX + STATE_NAME_BYTES];
+    state_name_literal(name, url, prefix);
+    snprintf(path, sizeof path, "%s/%s", parent, name);
+    if (access(path, F_OK) == 0) {
+        return;
+    }
+
+    state_name_canonical(name, url, prefix);
+    find_respelled(name, parent, url, prefix);
 }
 
 // An epoch fences a resource outside the group, so it must also grow on another transport.
 static bool create_default(const char *transport, const char *prefix)
 {
-    char name[NAME_MAX];
+    char name[STATE_NAME_BYTES];
     if (!find_base(state) || !enter(state, "actord")) {
         return false;
     }
     memcpy(epochs, state, sizeof epochs);
-    name_link(name, transport != NULL ? transport : "local:", prefix != NULL ? prefix : "actor");
+    choose_folder(name, state,
+                  transport != NULL ? transport : "local:", prefix != NULL ? prefix : "actor");
     return enter(state, name) && enter(epochs, "epochs");
 }
 
