@@ -74,6 +74,17 @@ def respelled_url_keeps_the_state(world: World) -> None:
     check(set(folders.iterdir()) == before, list(folders.iterdir()))
 
 
+@case(seconds=2)
+def missing_state_home_is_created(world: World) -> None:
+    """XDG_STATE_HOME and its parents are created, closed to other users."""
+    variable = f"XDG_STATE_HOME={world.dir}/new/state/"
+    agent = start_at_home(world, variable)
+    run(agent, "disable")
+    stop(agent)
+    check(not is_enabled(start_at_home(world, variable)), "the restart has enabled the agent")
+    check(stat.S_IMODE((world.dir / "new").stat().st_mode) == 0o700, "other users can enter the directory")
+
+
 @case(seconds=3)
 def unusable_home_stores_nothing(world: World) -> None:
     """Nothing is created with an empty STATE_DIRECTORY, or in a home that is missing or another user's."""
@@ -87,10 +98,10 @@ def unusable_home_stores_nothing(world: World) -> None:
     check_unstored()
     home.mkdir()
     check_unstored("STATE_DIRECTORY=")
-    check_unstored(f"XDG_STATE_HOME={home}/absent")
     if os.geteuid() == 0:
         os.chown(home, NOBODY, NOBODY)
         check_unstored()
+        check_unstored(f"XDG_STATE_HOME={home}/.local/state")
     check(not list(home.iterdir()), list(home.iterdir()))
 
 

@@ -46,9 +46,27 @@ static bool read_absolute_path(const char *variable, char path[PATH_MAX])
     return value != NULL && value[0] == '/' && snprintf(path, PATH_MAX, "%s", value) < PATH_MAX;
 }
 
+// Creates what is missing of an absolute path.
+static void create_directories(const char *path)
+{
+    char part[PATH_MAX];
+    bool may_create = true;
+    for (const char *end = path; *end != '\0';) {
+        end = strchrnul(end + 1, '/');
+        snprintf(part, sizeof part, "%.*s", (int)(end - path), path);
+        if (may_create) {
+            mkdir(part, S_IRWXU);
+        }
+
+        // Under sudo, root must create nothing in another user's directory.
+        may_create = geteuid() != 0 || is_own_directory(part);
+    }
+}
+
 static bool find_base(char path[PATH_MAX])
 {
     if (read_absolute_path("XDG_STATE_HOME", path)) {
+        create_directories(path);
         return is_own_directory(path);
     }
     if (!read_absolute_path("HOME", path) || !is_own_directory(path)) {
