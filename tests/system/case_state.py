@@ -87,12 +87,15 @@ def missing_state_home_is_created(world: World) -> None:
 
 @case(seconds=3)
 def unusable_home_stores_nothing(world: World) -> None:
-    """Nothing is created with an empty STATE_DIRECTORY, or in a home that is missing or another user's."""
+    """Nothing is created with an empty STATE_DIRECTORY, or in a home that is missing or another user's.
+    `disable` then warns, also in a group without a service."""
     home = world.dir / "home"
 
     def check_unstored(*variables: str) -> None:
         agent = start_at_home(world, *variables)
         check(ask(agent, "disable")["unstored"] == {"enabled": "no-directory"}, f"{variables}: the agent stores")
+        check("not stored" in ctl(agent, "disable").stderr, "`disable` does not warn")
+        run(agent, "enable")
         stop(agent)
 
     check_unstored()

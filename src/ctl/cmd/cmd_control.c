@@ -124,10 +124,9 @@ static int store(const struct agent *agent, const struct args *args, const char 
     } else if (args->is_json) {
         print_json(group);
     }
-    if (is_unstored(group, key, "no-directory") && has_service(group) &&
-        strcmp(args->name, "disable") == 0) {
-        fail(STATUS_OK,
-             "warning: the agent has no state directory, so its restart enables the host");
+    if (is_unstored(group, key, "no-directory") && strcmp(args->name, "disable") == 0) {
+        fail(STATUS_OK, "warning: the change is not stored, so a restart enables the host: the "
+                        "agent has no state directory (set STATE_DIRECTORY)");
     }
     json_decref(group);
     return status;
