@@ -7,8 +7,8 @@ import subprocess
 
 from cases import case
 from clock import Skip, check, deadline
-from ctl import ACTORCTL, await_socket, ctl, require_ctl, start_agent
-from processes import Node
+from ctl import ACTORCTL, NOBODY, await_socket, ctl, require_ctl, start_agent
+from processes import ACTORD, Node, copy_program
 from world import STEADY, World
 
 
@@ -84,6 +84,31 @@ def ctl_finds_the_service(world: World) -> None:
     (login / "actord").mkdir()
     done = actorctl("status", prefix=prefix, XDG_RUNTIME_DIR=str(login))
     check(done.returncode == 3 and str(login) in done.stderr, f"{done}")
+
+
+@case(seconds=5, long_lease=True)
+def empty_runtime_directory_counts_as_unset(world: World) -> None:
+    """A user's agent, actorctl and `actorctl serve` then use /run, which is the case's own."""
+    require_ctl()
+    if os.geteuid() != 0:
+        raise Skip("/run is replaced by root")
+    world.dir.chmod(0o755)
+    run, config = world.dir / "run", world.dir / "a.conf"
+    for name in "actord", "actord-serve":
+        (run / name).mkdir(parents=True)
+        os.chown(run / name, NOBODY, NOBODY)
+    config.write_text('group g { service { exec = { "sleep", "1000" } } }\n')
+    actord, client = (copy_program(program, world.dir / program.name) for program in (ACTORD, ACTORCTL))
+    prefix = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /run && exec "$@"', str(run),
+              "setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups",
+              "env", "XDG_RUNTIME_DIR=", "RUNTIME_DIRECTORY=", "ACTORCTL_SOCKET="]
+
+    world.spawn("a", [*prefix, actord, "-c", str(config), "--name", "a", "-t", "local:"])
+    await_socket(world, run / "actord/a.sock")
+    server = world.spawn("server", [*prefix, client, "serve", "--config", str(config)])
+    world.wait("the service's lock", 10, lambda: list(run.glob("actord-serve/g.*.lock")))
+    server.terminate()
+    server.wait(10)
 
 
 @case(seconds=3, long_lease=True)

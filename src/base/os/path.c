@@ -9,6 +9,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+const char *path_from_variable(const char *name)
+{
+    const char *value = getenv(name);
+    return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
 bool path_may_exist(const char *path)
 {
     return access(path, F_OK) == 0 || errno == EACCES;

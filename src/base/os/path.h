@@ -5,6 +5,9 @@
 
 #include <stdbool.h>
 
+// Returns the value of an environment variable, or NULL if it is unset or empty.
+const char *path_from_variable(const char *name);
+
 // A file that this user may not look at is assumed to exist, because root will use it.
 bool path_may_exist(const char *path);
 

@@ -2,6 +2,8 @@
 // Searches the runtime directories for an agent's socket.
 #include "find_socket.h"
 
+#include "base/os/path.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -93,7 +95,7 @@ static void explain_absence(const struct search *search, char error_text[ERROR_M
 static bool find_only_one(struct agent *agent, char error_text[ERROR_MAX_BYTES])
 {
     char directory[ENDPOINT_MAX_BYTES / 2];
-    const char *user = getenv("XDG_RUNTIME_DIR");
+    const char *user = path_from_variable("XDG_RUNTIME_DIR");
     snprintf(directory, sizeof directory, "%s/actord", user != NULL ? user : "/run");
     struct search search = search_directory(directory, false, NULL);
     if (search.error == ENOENT && user != NULL) {

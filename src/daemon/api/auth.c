@@ -3,6 +3,7 @@
 
 #include "base/format/url.h"
 #include "base/os/endpoint.h"
+#include "base/os/path.h"
 #include "base/os/secret_file.h"
 #include "daemon/http/http_endpoint.h"
 
@@ -28,7 +29,7 @@ void auth_init(struct auth *auth, const char *endpoint, const struct agent *agen
 
 void auth_default_endpoint(char *endpoint, size_t size, const char *node)
 {
-    const char *user = getenv("XDG_RUNTIME_DIR");
+    const char *user = path_from_variable("XDG_RUNTIME_DIR");
     char directory[200];
     snprintf(directory, sizeof directory, "%s/actord", user != NULL ? user : "/run");
     mkdir(directory, 0750); // a failure is reported when the socket is bound

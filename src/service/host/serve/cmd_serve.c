@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // `actorctl serve`: runs the services that the configuration file declares, and applies reloads.
+#include "base/os/path.h"
 #include "base/os/subprocess.h"
 #include "base/util/time_units.h"
 #include "ctl/client/find_socket.h"
@@ -120,7 +121,8 @@ static bool has_new_problems(const struct server *server, const json_t *services
 static int open_lock(const struct server *server, struct entry *entry)
 {
     char directory[PATH_MAX / 2];
-    const char *given = getenv("RUNTIME_DIRECTORY"), *user = getenv("XDG_RUNTIME_DIR");
+    const char *given = path_from_variable("RUNTIME_DIRECTORY");
+    const char *user = path_from_variable("XDG_RUNTIME_DIR");
     const char *file = json_string_value(json_object_get(server->services, "file"));
     uint32_t hash = 0;
     for (const char *c = file; c != NULL && *c != '\0'; c++) {
