@@ -48,13 +48,33 @@ def installation_closes_configuration(world: World) -> None:
     """A new /etc/actord is closed to other users. In an old one, only a readable *.conf with a URL changes."""
     root = shlex.quote(str(ROOT))
     scripts = f"{root}/debian/actord"
-    package = f"sh {scripts}.preinst install; mkdir -p /etc/actord; sh {scripts}.postinst configure"
+    again = f"sh {scripts}.preinst install 0.14.0; sh {scripts}.postinst configure 0.14.0"
+    check(on_host(world, f"{again}; stat -c %a:%g /etc/actord").stdout == "750:900\n", "not after a removal")
+    without_group = "cp /etc/group /etc/group-; sed -i /actord/d /etc/group"
+    package = (f"{without_group}; sh {scripts}.preinst install; mv /etc/group- /etc/group; mkdir -p /etc/actord; "
+               f"sh {scripts}.postinst configure")
     for install in package, f"{root}/systemd/set-up /usr/local agent actord.service >/dev/null":
         modes = on_host(world, f"{install}; stat -c %a:%g /etc/actord").stdout.split()
         check(modes == ["750:900"], f"{install}: {modes}")
         show = "stat -c %a:%g . actord.conf private.conf ca.pem vip-web.conf"
         modes = on_host(world, f"{OLD_FILES}{install}; {show}").stdout.split()
         check(modes == ["755:0", "640:900", "600:0", "644:0", "644:0"], f"{install}: {modes}")
+
+
+@case(seconds=1)
+def upgrade_closes_each_file_once(world: World) -> None:
+    """The package closes and names the files that no earlier release has closed. Later changes of a mode stay."""
+    secrets = {"actord": "ACTORD_OPTS=-t mqtt://ann:secret@broker", "actord-web": "MQTT_PASSWORD=secret",
+               "actord-hook": "ACTORD_OPTS=--on alert=https://ntfy.example/secret"}
+    others = {"actord-plain": "ACTORD_OPTS=-t mqtt://ann@broker:1883 --password-file=/p", "other": "PASSWORD=secret"}
+    files = "".join(f"echo '{line}' >/etc/default/{name}\n" for name, line in (secrets | others).items())
+    defaults = {f"/etc/default/{name}" for name in secrets}
+    both = defaults | {"/etc/actord/actord.conf"}
+    for version, expected in ("''", both), ("0.13.0", both), ("0.14.0", defaults), ("0.15.0", set()):
+        configure = f"sh {shlex.quote(str(ROOT))}/debian/actord.postinst configure {version}"
+        done = on_host(world, f"mkdir /etc/default; {files}{OLD_FILES}{configure}; find /etc -group 900 -perm 640")
+        check(set(done.stdout.split()) == expected, f"from {version}: {done.stdout}")
+        check({line.split()[1] for line in done.stderr.splitlines()} == expected, f"from {version}: {done.stderr}")
 
 
 @case(seconds=1)
