@@ -22,7 +22,7 @@ LEAVE_AFTER, ALERT_INTERVAL = 30, 360
 
 def make_hosts(world, phone, *names):
     def places():
-        page = dict.fromkeys(("0.0.0.0:8080", "127.0.0.1:8080"), f"127.0.0.1:{free_port()}")
+        page = {"127.0.0.1:8080": f"127.0.0.1:{free_port()}"}
         return {**broker_places(world.broker.port), **page, "https://ntfy.sh": phone.origin}
 
     return [TypedHost(world, name, places()) for name in names]

@@ -75,6 +75,8 @@ def set_up(pair: Pair) -> None:
     device.write("/etc/default/prometheus-alertmanager", "ARGS=--cluster.listen-address=")
     device.run("systemctl reset-failed")
     pair.everywhere(manual.block("fleet-agent"))
+    check(not device.succeeds("curl -fsS http://agent1:8080/metrics"), "another host can read the metrics")
+    pair.everywhere(manual.block("alert-open-port"))
     start_in_background(device, "subscriber", manual.block("fleet-subscribe"))
     await_list(pair, "0 online")
     device.run(manual.block("fleet-station"))
