@@ -19,6 +19,7 @@ struct directive {
     enum directive_type kind;
     struct deadline deadline;
     bool is_lock;       // the command runs under a lock, which lasts while the agent is connected
+    bool is_planned;    // DIRECTIVE_STOP: no other node may have the role yet
     bool is_registered; // the agent waits for the command to stop, or for the connection to close
     int64_t slot, view, fence, epoch; // passed to the command in ACTOR_* environment variables
 };

@@ -276,6 +276,7 @@ struct directive role_control_next(struct role_control *control, const struct ro
         directive.kind = DIRECTIVE_STOP;
         control->is_ending = true;
         directive.deadline = deadline_of(control, role);
+        directive.is_planned = role->is_held || !role->is_lost;
     } else if (role->until_ns != control->deadline.until_ns ||
                directive.deadline.grace_ns != control->deadline.grace_ns) {
         directive.kind = DIRECTIVE_RENEW;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #define NAME_PREFIX "/actorctl-"
+#define VERSION_2 "" // the name of its hierarchy
 
 enum { PATH_BYTES = 2048 };
 
@@ -28,19 +29,31 @@ static bool find_mount(char mount_point[PATH_BYTES])
     return is_found;
 }
 
-// Finds this process's cgroup in the line "0::PATH".
+// Finds a process's cgroup in the line "NUMBER:HIERARCHY:PATH". `process` is a pid, or "self".
+static bool find_path(const char *process, const char *hierarchy, char path[PATH_BYTES])
+{
+    char line[PATH_BYTES];
+    snprintf(line, sizeof line, "/proc/%s/cgroup", process);
+    FILE *groups = fopen(line, "re");
+    if (groups == NULL) {
+        return false;
+    }
+
+    bool is_found = false;
+    size_t len = strlen(hierarchy);
+    while (!is_found && fgets(line, sizeof line, groups) != NULL) {
+        const char *name = strchr(line, ':');
+        if (name != NULL && strncmp(name + 1, hierarchy, len) == 0) {
+            is_found = sscanf(name + 1 + len, ":%2047[^\n]", path) == 1;
+        }
+    }
+    fclose(groups);
+    return is_found;
+}
+
 static bool find_current(char path[PATH_BYTES])
 {
-    FILE *groups = fopen("/proc/self/cgroup", "re");
-    char line[PATH_BYTES];
-    bool is_found = false;
-    while (groups != NULL && !is_found && fgets(line, sizeof line, groups) != NULL) {
-        is_found = sscanf(line, "0::%2047[^\n]", path) == 1;
-    }
-    if (groups != NULL) {
-        fclose(groups);
-    }
-    return is_found;
+    return find_path("self", VERSION_2, path);
 }
 
 void cgroup_create(struct cgroup *cgroup)
@@ -95,6 +108,36 @@ void cgroup_leave(void)
         cgroup_enter(&parent);
         close(parent.fd);
     }
+}
+
+static bool is_in_subtree(const char *path, const char *root)
+{
+    // A path outside this process's cgroup namespace begins with "/..".
+    if (strcmp(root, "/") == 0) {
+        return strncmp(path, "/..", 3) != 0;
+    }
+    size_t len = strlen(root);
+    return strncmp(path, root, len) == 0 && (path[len] == '\0' || path[len] == '/');
+}
+
+bool cgroup_subtree_has(pid_t pid)
+{
+    // On a host with cgroups of version 1, systemd keeps its units in a hierarchy of its own.
+    static const char *const hierarchies[] = {"name=systemd", VERSION_2};
+    char process[16], own[PATH_BYTES], other[PATH_BYTES];
+    snprintf(process, sizeof process, "%d", (int)pid);
+
+    bool is_known = false;
+    for (size_t i = 0; i < sizeof hierarchies / sizeof *hierarchies; i++) {
+        if (!find_path("self", hierarchies[i], own)) {
+            continue;
+        }
+        if (!find_path(process, hierarchies[i], other) || !is_in_subtree(other, own)) {
+            return false;
+        }
+        is_known = true;
+    }
+    return is_known;
 }
 
 void cgroup_kill(const struct cgroup *cgroup)

@@ -5,6 +5,7 @@
 #define CTL_RUN_CGROUP_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 struct cgroup {
     int fd; // the cgroup's directory; -1: no cgroup
@@ -22,6 +23,9 @@ void cgroup_enter(const struct cgroup *cgroup);
 
 // Moves this process out of a cgroup that cgroup_create() has made, if it is in one.
 void cgroup_leave(void);
+
+// Whether `pid` is known to be in this process's cgroup, or below it.
+bool cgroup_subtree_has(pid_t pid);
 
 // Kills all processes in the cgroup. Does nothing without a cgroup, or before Linux 5.14.
 void cgroup_kill(const struct cgroup *cgroup);

@@ -19,6 +19,7 @@ enum { PROCESSES_MAX = 65536 };
 struct walk {
     pid_t group;
     int signal;
+    bool (*is_exempt)(pid_t pid); // may be NULL
     struct survivor survivor;
     size_t count, capacity;
     pid_t *pids; // the processes signalled so far, in order
@@ -82,6 +83,19 @@ static void add_visited(struct walk *walk, pid_t pid)
     }
 }
 
+static bool must_signal(const struct walk *walk, pid_t pid)
+{
+    // Do not signal a member of the process group twice, except with SIGKILL: many programs treat a
+    // second SIGTERM as "stop at once".
+    if (walk->signal != SIGKILL && walk->group != 0 && getpgid(pid) == walk->group) {
+        return false;
+    }
+    if (walk->is_exempt != NULL && walk->is_exempt(pid)) {
+        return false;
+    }
+    return !has_name(pid, spared_name);
+}
+
 static void visit(struct walk *walk, pid_t pid)
 {
     if (pid <= 0 || has_visited(walk, pid)) {
@@ -91,11 +105,7 @@ static void visit(struct walk *walk, pid_t pid)
         walk->survivor.has_spared = true;
         return;
     }
-    // Do not signal a member of the process group twice, except with SIGKILL: many programs treat a
-    // second SIGTERM as "stop at once".
-    bool has_signal = walk->signal != SIGKILL && walk->group != 0 && getpgid(pid) == walk->group;
-    int error =
-        kill(pid, has_signal || has_name(pid, spared_name) ? 0 : walk->signal) == 0 ? 0 : errno;
+    int error = kill(pid, must_signal(walk, pid) ? walk->signal : 0) == 0 ? 0 : errno;
     if (error != ESRCH && walk->survivor.error == 0) {
         walk->survivor.pid = pid;
         walk->survivor.error = error;
@@ -183,12 +193,8 @@ static void visit_all(struct walk *walk, pid_t root, bool has_lists)
     }
 }
 
-struct survivor process_tree_signal(pid_t root, pid_t group, int signal)
+static struct survivor walk_tree(struct walk walk, pid_t root)
 {
-    struct walk walk = {.signal = signal};
-    if (group != 0 && kill(-group, signal) == 0) {
-        walk.group = group;
-    }
     bool has_lists = access("/proc/thread-self/children", R_OK) == 0;
     // Walk the tree twice. A process whose parent dies during the first walk is reparented to
     // `root`, where the second walk finds it.
@@ -196,6 +202,20 @@ struct survivor process_tree_signal(pid_t root, pid_t group, int signal)
     visit_all(&walk, root, has_lists);
     free(walk.pids);
     return walk.survivor;
+}
+
+struct survivor process_tree_signal(pid_t root, pid_t group, int signal)
+{
+    struct walk walk = {.signal = signal};
+    if (group != 0 && kill(-group, signal) == 0) {
+        walk.group = group;
+    }
+    return walk_tree(walk, root);
+}
+
+void process_tree_signal_except(bool (*is_exempt)(pid_t pid), int signal)
+{
+    walk_tree((struct walk){.signal = signal, .is_exempt = is_exempt}, getpid());
 }
 
 void process_tree_warn(struct survivor survivor)

@@ -19,6 +19,9 @@ struct survivor {
 // descendants. Without /proc, only the process group is signalled.
 struct survivor process_tree_signal(pid_t root, pid_t group, int signal);
 
+// Signals the descendants of this process, except those for which `is_exempt` returns true.
+void process_tree_signal_except(bool (*is_exempt)(pid_t pid), int signal);
+
 // From now on, this process and its children do not signal descendants with this name, but only
 // their descendants. `name` must stay valid.
 void process_tree_spare(const char *name);

@@ -7,6 +7,7 @@
 #include "base/os/timer.h"
 #include "orphan.h"
 #include "process_tree.h"
+#include "service_manager.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,13 +26,15 @@
 
 enum { SURVIVAL_NS = 500 * NS_PER_MS }; // warn if a process survives SIGKILL this long
 enum { ACKNOWLEDGE_MS = 1000 }; // a runner that ignores REPORT_ENDED this long counts as frozen
+enum { MANAGER_WAIT_NS = 50 * NS_PER_MS }; // systemd signals a unit's processes within this time
 
 struct watch {
     const struct task *task;
     const struct cgroup *cgroup;
     sigset_t signals; // the signal mask that the command inherits
-    // The socket to the parent process, a signalfd for SIGCHLD, and a timerfd for the deadline.
-    int runner, children, timer_fd;
+    // The socket to the parent process, a signalfd for SIGCHLD and SIGTERM, and a timerfd for the
+    // deadline.
+    int runner, signal_fd, timer_fd;
     int tether[2]; // see open_tether()
     int held;      // agent connection, kept open while the command runs; or -1
     // Since the agent connection or the runner was lost, no directive extends the deadline beyond
@@ -42,7 +45,9 @@ struct watch {
     struct directive start; // last start directive; `kind` is DIRECTIVE_NONE once run or cancelled
     pid_t pid;              // the command's pid; 0: the command has exited
     struct deadline deadline;
-    int64_t killed_ns; // the time of the first SIGKILL; 0: none yet
+    bool has_manager_signal; // systemd has sent SIGTERM since the command's start
+    int64_t term_due_ns;     // a stop waits for that signal until then; 0: it has not had to
+    int64_t killed_ns;       // the time of the first SIGKILL; 0: none yet
     bool has_warned;
     bool is_overdue; // the command was stopped because its deadline passed
     struct report report;
@@ -126,6 +131,7 @@ static _Noreturn void become_command(const struct watch *watch, pid_t supervisor
 static void start_command(struct watch *watch)
 {
     pid_t self = getpid();
+    watch->has_manager_signal = false;
     watch->pid = fork();
     if (watch->pid == 0) {
         become_command(watch, self);
@@ -150,11 +156,34 @@ static void terminate(struct watch *watch)
     watch->report.was_terminated |= watch->pid != 0;
     if (watch->task->stops_descendants && watch->pid != 0) {
         kill(watch->pid, SIGTERM);
+    } else if (watch->has_manager_signal) {
+        // systemd signals the unit's cgroup, and many programs abort at a second SIGTERM.
+        process_tree_signal_except(cgroup_subtree_has, SIGTERM);
     } else {
         process_tree_signal(getpid(), watch->pid, SIGTERM);
     }
     process_tree_signal(getpid(), watch->pid,
                         SIGCONT); // wake stopped processes, so that they act on SIGTERM
+}
+
+// The cause of a stop may be systemd, which signals the unit's processes one after another, and has
+// yet to reach this one. If the deadline leaves room, await_manager() sends SIGTERM a bit later.
+static void terminate_soon(struct watch *watch)
+{
+    if (watch->term_due_ns != 0 || watch->deadline.term_sent_ns != 0) {
+        return;
+    }
+
+    int64_t due_ns = clock_boottime_ns() + MANAGER_WAIT_NS;
+    bool has_room = watch->limit_ns == TIMER_NEVER && due_ns < deadline_term_ns(&watch->deadline);
+    if (!has_room || watch->task->stops_descendants || !service_manager_is_present()) {
+        terminate(watch);
+        return;
+    }
+
+    watch->start.kind = DIRECTIVE_NONE;
+    watch->report.was_terminated |= watch->pid != 0;
+    watch->term_due_ns = due_ns;
 }
 
 static void kill_all(struct watch *watch, int64_t now_ns)
@@ -229,7 +258,7 @@ static void reap(struct watch *watch)
         }
     }
     if (pid == 0 && watch->pid == 0) {
-        terminate(watch); // the command has exited: stop the processes that it left behind
+        terminate_soon(watch); // the command has exited: stop the processes that it left behind
     } else if (pid < 0) {
         watch->is_busy = false;
         task_clean_up(watch->task);
@@ -285,7 +314,7 @@ static void execute_directive(struct watch *watch, const struct directive *direc
             (struct report){.kind = REPORT_ENDED, .status = SUBPROCESS_NOT_STARTED << 8};
         watch->is_busy = true;
         watch->has_warned = false;
-        watch->killed_ns = 0;
+        watch->killed_ns = watch->term_due_ns = 0;
         watch->limit_ns = TIMER_NEVER;
         return;
     }
@@ -300,7 +329,12 @@ static void execute_directive(struct watch *watch, const struct directive *direc
             watch->deadline.grace_ns = directive->deadline.grace_ns;
         }
     }
-    if (directive->kind != DIRECTIVE_RENEW && watch->is_busy) {
+    if (directive->kind == DIRECTIVE_RENEW || !watch->is_busy) {
+        return;
+    }
+    if (directive->is_planned) {
+        terminate_soon(watch);
+    } else {
         terminate(watch);
     }
 }
@@ -349,9 +383,35 @@ static void read_directives(struct watch *watch)
 
 // --- The process ---------------------------------------------------------------------------------
 
+static void read_signals(struct watch *watch)
+{
+    struct signalfd_siginfo info;
+    while (read(watch->signal_fd, &info, sizeof info) > 0) {
+        if (info.ssi_signo == SIGTERM && service_manager_has_pid((pid_t)info.ssi_pid)) {
+            watch->has_manager_signal = true;
+        }
+    }
+}
+
+// Ends the wait of terminate_soon() if that is due. Returns when to call again.
+static int64_t await_manager(struct watch *watch)
+{
+    if (watch->term_due_ns == 0 || watch->deadline.term_sent_ns != 0) {
+        return TIMER_NEVER;
+    }
+
+    // The deadline may have been cut meanwhile.
+    int64_t due_ns = MIN(watch->term_due_ns, deadline_term_ns(&watch->deadline));
+    if (!watch->has_manager_signal && clock_boottime_ns() < due_ns) {
+        return due_ns;
+    }
+    terminate(watch);
+    return TIMER_NEVER;
+}
+
 static void enforce_deadline(struct watch *watch)
 {
-    int64_t now_ns = clock_boottime_ns(), next_ns = 0;
+    int64_t wait_ns = await_manager(watch), now_ns = clock_boottime_ns(), next_ns = 0;
     enum deadline_action action = deadline_next_action(&watch->deadline, now_ns, &next_ns);
     // Under `hold`, this timer is the ordinary way to stop the command in an outage (rule L9), and
     // does not suggest that the runner is frozen.
@@ -365,7 +425,7 @@ static void enforce_deadline(struct watch *watch)
     } else if (action == DEADLINE_KILL) {
         kill_all(watch, now_ns);
     }
-    timer_set_at(watch->timer_fd, next_ns);
+    timer_set_at(watch->timer_fd, MIN(next_ns, wait_ns));
 }
 
 // Runs until both the parent process and the supervised command have exited.
@@ -373,14 +433,13 @@ static void run_loop(struct watch *watch)
 {
     while (watch->has_runner || watch->is_busy) {
         struct pollfd ready[] = {
-            {.fd = watch->children, .events = POLLIN},
+            {.fd = watch->signal_fd, .events = POLLIN},
             {.fd = watch->start.is_lock ? -1 : watch->held, .events = POLLRDHUP},
             {.fd = watch->timer_fd, .events = POLLIN},
             {.fd = watch->has_runner ? watch->runner : -1, .events = POLLIN}};
-        struct signalfd_siginfo unused;
         poll(ready, sizeof ready / sizeof *ready, -1);
         timer_set_at(watch->timer_fd, TIMER_NEVER);
-        (void)!read(watch->children, &unused, sizeof unused);
+        read_signals(watch);
         if (watch->has_runner) {
             read_directives(watch);
         }
@@ -396,7 +455,7 @@ static void run_loop(struct watch *watch)
 
 static _Noreturn void supervise(int runner, const struct task *task, struct cgroup *cgroup)
 {
-    sigset_t all, child;
+    sigset_t all, watched;
     struct watch watch = {
         .task = task, .cgroup = cgroup, .runner = runner, .held = -1, .has_runner = true};
     setsid();
@@ -406,11 +465,12 @@ static _Noreturn void supervise(int runner, const struct task *task, struct cgro
     signal(SIGCHLD, SIG_DFL);
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, &watch.signals);
-    sigemptyset(&child);
-    sigaddset(&child, SIGCHLD);
-    watch.children = signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK);
+    sigemptyset(&watched);
+    sigaddset(&watched, SIGCHLD);
+    sigaddset(&watched, SIGTERM);
+    watch.signal_fd = signalfd(-1, &watched, SFD_CLOEXEC | SFD_NONBLOCK);
     watch.timer_fd = timer_open(CLOCK_BOOTTIME);
-    if (watch.children >= 0 && watch.timer_fd >= 0 && open_tether(watch.tether)) {
+    if (watch.signal_fd >= 0 && watch.timer_fd >= 0 && open_tether(watch.tether)) {
         run_loop(&watch);
     }
     cgroup_remove(cgroup);
