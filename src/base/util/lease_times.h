@@ -12,6 +12,9 @@ enum { LEASE_MARGIN_DIVISOR = 50 };
 // The default lease of a command and of a program, where the cycle and the gap allow it.
 #define LEASE_DEFAULT_NS INT64_C(10000000000)
 
+// In command mode at the default grace, a stop takes at most this long.
+#define LEASE_STOP_MAX_NS INT64_C(9500000000)
+
 // Returns a command's default grace in a stop for which the successor waits. It leaves time to
 // hand over within the 10 s that container engines allow.
 static inline int64_t lease_planned_grace_ns(int64_t gap_ns)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "placer.h"
+#include "base/util/lease_times.h"
 #include "base/util/time_units.h"
 
 #include <stddef.h>
@@ -9,6 +10,8 @@
 #define ANNOUNCE_NS (2 * NS_PER_S) // time for a new member's runner to register and be announced
 #define POLL_NS \
     (100 * NS_PER_MS) // how often a leader that cannot run its service seeks a successor
+
+#define EXIT_NS (250 * NS_PER_MS) // what a stop takes besides the successor and the grace
 
 // The interval between queries for optional checks doubles while no member is better.
 #define QUERY_MIN_NS NS_PER_S
@@ -400,6 +403,20 @@ static bool has_service(const struct group_view *group)
     return group->is_steady && group->retains_lease && group->is_enabled;
 }
 
+// Returns how long a stopping agent keeps its service running for a successor to confirm.
+static int64_t successor_wait_ns(const struct group_view *group)
+{
+    int64_t wait_ns = 3 * group->gap_ns / 2 + MAX(3 * group->gap_ns, group->start_wait_ns);
+
+    // The wait gives way to the grace: a longer pause costs less than data that is not saved. If
+    // the grace alone exceeds the limit, a shorter wait would gain nothing.
+    int64_t room_ns = LEASE_STOP_MAX_NS - EXIT_NS - lease_planned_grace_ns(group->gap_ns);
+    if (group->is_stop_limited && room_ns > 0) {
+        return MIN(wait_ns, room_ns);
+    }
+    return wait_ns;
+}
+
 static void depart(struct placer *placer, const struct group_view *group, struct placer_effects *fx)
 {
     if (!has_service(group)) {
@@ -407,8 +424,7 @@ static void depart(struct placer *placer, const struct group_view *group, struct
     }
     if (!placer->placement.is_departing) {
         placer->placement.is_departing = true;
-        placer->depart_ns =
-            group->now_ns + 3 * group->gap_ns / 2 + MAX(3 * group->gap_ns, group->start_wait_ns);
+        placer->depart_ns = group->now_ns + successor_wait_ns(group);
     }
     if (group->now_ns < placer->depart_ns) {
         // Without a runner, hooks control the service, so any candidate can take it over.

@@ -17,6 +17,7 @@ struct group_view {
     int64_t now_ns, gap_ns, cycle_ns;
     int64_t election_ns;   // the election timeout of a strict group; otherwise 0
     int64_t start_wait_ns; // under voting, how long a new agent cannot lead (rule U2); otherwise 0
+    bool is_stop_limited;  // the agent's whole stop must fit into LEASE_STOP_MAX_NS
     bool is_steady;        // this node is the steady leader
     bool is_enabled;       // this node is neither disabled nor unhealthy
     bool may_lead;         // this node is connected, and not configured never to lead

@@ -161,6 +161,7 @@ static struct condition condition_of(const struct agent_group *group)
 static struct group_view view_of(const struct agent_group *group, char leader[static 65])
 {
     const struct condition condition = condition_of(group);
+    const struct settings *settings = group->agent->settings;
     struct actor_params params = {0};
     actor_params(group->actor, &params);
     if (actor_steady_leader(group->actor, leader, 65) <= 0) {
@@ -175,6 +176,7 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
         .election_ns = group->settings->is_strict ? group->settings->election_ns : 0,
         .start_wait_ns =
             actor_config_voters(group->settings->config) > 0 ? ACTOR_VOTING_WAIT_NS : 0,
+        .is_stop_limited = settings->command != NULL && settings->grace_ns < 0,
         .is_steady = group->departure.is_steady,
         .is_enabled = agent_group_is_enabled(group),
         .may_lead = actor_link_is_up(group->agent->link) && !agent_group_has_never(group),
