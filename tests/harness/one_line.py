@@ -4,6 +4,7 @@
 import contextlib
 import os
 import pathlib
+import pty
 import re
 import signal
 import uuid
@@ -24,6 +25,19 @@ while :; do sleep 1000 & wait; done"""
 
 # The same, with a descendant that ignores SIGTERM in a session of its own.
 STUBBORN = WORKER.replace("\ntrap", "\nsetsid sh -c 'trap \"\" TERM; exec sleep 100000' &\ntrap", 1)
+
+
+class Terminal:
+    """A pseudo-terminal. A line that is started with `prefix` has it as its controlling terminal."""
+
+    def __init__(self, world):
+        ours, theirs = pty.openpty()
+        self.prefix = ["sh", "-c", 'exec "$@" <"$0"', os.ttyname(theirs)]
+        self.window = world.stack.enter_context(os.fdopen(ours, "wb"))
+        world.stack.callback(os.close, theirs)
+
+    def close(self):
+        self.window.close()
 
 
 class Line(Node):
@@ -129,11 +143,14 @@ class Job:
     def pair(self, *options, **how):
         """A leader, and a standby that can take over at once."""
         leader = self.start(*options, **how)
+        return leader, self.add_standby(leader, *options, **how)
+
+    def add_standby(self, leader, *options, **how):
         self.await_start()
         standby = self.start(*options, **how)
         self.await_standby(leader)
         wait_until(now() + 5)  # a newcomer does not lead for 3 gaps (L1)
-        return leader, standby
+        return standby
 
     def await_standby(self, leader):
         self.world.wait("a verdict of ok", 30, lambda: ctl(leader, "check").returncode == 0)

@@ -12,7 +12,7 @@ from case_hung import PTRACE_DETACH, PTRACE_INTERRUPT, PTRACE_SEIZE, WALL, trace
 from cases import case
 from clock import Skip, check, check_duration, now, wait_until
 from ctl import ACTORCTL, NOBODY, ask, ctl, start_agent
-from one_line import START, STUBBORN, Job, Line
+from one_line import START, STUBBORN, Job, Line, Terminal
 from processes import ACTORD, copy_program
 from typed_host import TypedHost, broker_places
 from world import DEFAULTS, World
@@ -244,7 +244,8 @@ def line_stops_gracefully(world: World) -> None:
     """Each way to stop gives the command a grace that is longer than the lease, and the successor waits."""
     for stop in terminate, press_ctrl_c, close_terminal, stop_unit:
         job = Job(world)
-        leader, standby = job.pair("--grace", "20s", stop=14)
+        leader = job.start("--grace", "20s", stop=14, prefix=Terminal(world).prefix)
+        standby = job.add_standby(leader, "--grace", "20s", stop=14)
         leader.may_end, stopped = True, now()
         stop(leader)
         leader.expect(0, 15)
@@ -308,7 +309,7 @@ def line_stops_while_it_waits(world: World) -> None:
     """From the first line of the log on, and without a broker, it ends by the signal, or with 0 under --restart."""
     for number in signal.SIGTERM, signal.SIGINT, signal.SIGHUP:
         for options, status in ((), -number), (("--restart",), 0):
-            line = Job(world).start(*options, url=NO_BROKER)
+            line = Job(world).start(*options, url=NO_BROKER, prefix=Terminal(world).prefix)
             world.await_word(line, "actorctl -s")
             line.terminate(number)
             line.expect(status)

@@ -12,7 +12,8 @@ enum directive_type {
     DIRECTIVE_START, // start the command; sent only while it is not running
     DIRECTIVE_RENEW, // the command's deadline or grace has changed
     DIRECTIVE_STOP,  // send SIGTERM, and SIGKILL after the grace period
-    DIRECTIVE_KILL   // send SIGKILL now; the only directive without a deadline
+    DIRECTIVE_KILL,  // send SIGKILL now; has no deadline
+    DIRECTIVE_HANGUP // pass SIGHUP on, if the command handles it; has no deadline
 };
 
 struct directive {

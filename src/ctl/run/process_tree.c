@@ -42,7 +42,7 @@ bool process_tree_has_only_spared(struct survivor survivor)
     return survivor.has_spared && survivor.pid == 0;
 }
 
-static bool has_name(pid_t pid, const char *wanted)
+bool process_has_name(pid_t pid, const char *wanted)
 {
     char path[32], name[32] = "";
     snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
@@ -54,6 +54,26 @@ static bool has_name(pid_t pid, const char *wanted)
     close(fd);
     name[strcspn(name, "\n")] = '\0';
     return strcmp(name, wanted) == 0;
+}
+
+bool process_handles_signal(pid_t pid, int signal)
+{
+    char path[32], line[256];
+    snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+    FILE *status = fopen(path, "re");
+    if (status == NULL) {
+        return false;
+    }
+
+    // The masks are hexadecimal, and the last eight digits hold the classic signals.
+    unsigned long handled = 0;
+    while (fgets(line, sizeof line, status) != NULL) {
+        if (strncmp(line, "SigCgt:", 7) == 0 || strncmp(line, "SigBlk:", 7) == 0) {
+            handled |= strtoul(line + strlen(line) - strlen("00000000\n"), NULL, 16);
+        }
+    }
+    fclose(status);
+    return (handled & 1UL << (signal - 1)) != 0;
 }
 
 static bool has_visited(const struct walk *walk, pid_t pid)
@@ -93,7 +113,7 @@ static bool must_signal(const struct walk *walk, pid_t pid)
     if (walk->is_exempt != NULL && walk->is_exempt(pid)) {
         return false;
     }
-    return !has_name(pid, spared_name);
+    return !process_has_name(pid, spared_name);
 }
 
 static void visit(struct walk *walk, pid_t pid)
@@ -101,7 +121,7 @@ static void visit(struct walk *walk, pid_t pid)
     if (pid <= 0 || has_visited(walk, pid)) {
         return;
     }
-    if (walk->signal != SIGCONT && has_name(pid, spared_subtree_name)) {
+    if (walk->signal != SIGCONT && process_has_name(pid, spared_subtree_name)) {
         walk->survivor.has_spared = true;
         return;
     }

@@ -22,6 +22,12 @@ struct survivor process_tree_signal(pid_t root, pid_t group, int signal);
 // Signals the descendants of this process, except those for which `is_exempt` returns true.
 void process_tree_signal_except(bool (*is_exempt)(pid_t pid), int signal);
 
+// Whether the process catches or blocks the signal, so that the default action would not end it.
+bool process_handles_signal(pid_t pid, int signal);
+
+// Whether the process has this name, as ps(1) shows it. None has the name NULL.
+bool process_has_name(pid_t pid, const char *wanted);
+
 // From now on, this process and its children do not signal descendants with this name, but only
 // their descendants. `name` must stay valid.
 void process_tree_spare(const char *name);

@@ -510,10 +510,25 @@ static void read_reports(struct runner *runner)
 
 // --- The loop ------------------------------------------------------------------------------------
 
+// Returns whether a signal asks this process to stop. Forwards any other on the way.
+static bool read_stop_signal(const struct runner *runner, struct signalfd_siginfo *info)
+{
+    while (read(runner->signals, info, sizeof *info) > 0) {
+        if (info->ssi_signo != SIGHUP || !runner->settings->forwards_hangup) {
+            return true;
+        }
+        if (runner->control.is_running) {
+            supervisor_direct(&runner->supervisor, &(struct directive){.kind = DIRECTIVE_HANGUP},
+                              -1);
+        }
+    }
+    return false;
+}
+
 static void read_signal(struct runner *runner)
 {
     struct signalfd_siginfo info;
-    if (read(runner->signals, &info, sizeof info) < 0) {
+    if (!read_stop_signal(runner, &info)) {
         return;
     }
     // A job's agent sends its own SIGTERM with sigqueue(), so this one is the kernel's.
@@ -608,15 +623,21 @@ static void report_outcome(struct runner *runner)
                             &runner->task_failure);
 }
 
-// The agent has no runner during the pause, and therefore hands the role over. A signal ends the
+// The agent has no runner during the pause, and therefore hands the role over. A stop ends the
 // pause, and follow_role() then returns at once.
 static void pause_for_restart(struct runner *runner)
 {
     subscription_close(&runner->subscription);
     reset_runner(runner);
     runner->pause_ms = MIN(MAX(2 * runner->pause_ms, PAUSE_MIN_MS), PAUSE_MAX_MS);
-    poll(&(struct pollfd){.fd = runner->signals, .events = POLLIN}, 1, runner->pause_ms);
-    read_signal(runner);
+
+    struct pollfd ready[] = {{.fd = runner->signals, .events = POLLIN},
+                             {.fd = runner->timer_fd, .events = POLLIN}};
+    timer_set_at(runner->timer_fd, clock_boottime_ns() + runner->pause_ms * NS_PER_MS);
+    while (!runner->control.is_leaving && ready[1].revents == 0) {
+        poll(ready, sizeof ready / sizeof *ready, -1);
+        read_signal(runner);
+    }
 }
 
 // Releases all resources. Waits briefly for the supervisor process to exit, because service

@@ -16,16 +16,17 @@ struct run_settings {
     const char *group; // NULL: the agent's only group
     // The runner's name in the agent's messages is `command`, followed by `subject` if that is set.
     const char *command, *subject;
-    const char *lock;    // ROLE_LOCK only: URL path of the lock's event stream
-    int64_t gap_ns;      // ROLE_LOCK only: the gap, which lock events omit
-    int64_t grace_ns;    // time from SIGTERM to SIGKILL; negative: the default
-    int64_t timeout_ns;  // how long to wait for leadership or the lock; 0: indefinitely
-    bool never_waits;    // run the task once if the node leads or has the lock now, else exit
-    bool is_address;     // the task holds addresses, and has a `view`
-    bool is_confined;    // the task has only processes and addresses, or reports its resources
-    bool is_job;         // the agent is the parent, and has started this runner for its command
-    bool restarts;       // when the task ends by itself, pause and then register again
-    bool ends_by_signal; // a signal that comes while no task runs ends the process
+    const char *lock;     // ROLE_LOCK only: URL path of the lock's event stream
+    int64_t gap_ns;       // ROLE_LOCK only: the gap, which lock events omit
+    int64_t grace_ns;     // time from SIGTERM to SIGKILL; negative: the default
+    int64_t timeout_ns;   // how long to wait for leadership or the lock; 0: indefinitely
+    bool never_waits;     // run the task once if the node leads or has the lock now, else exit
+    bool is_address;      // the task holds addresses, and has a `view`
+    bool is_confined;     // the task has only processes and addresses, or reports its resources
+    bool is_job;          // the agent is the parent, and has started this runner for its command
+    bool restarts;        // when the task ends by itself, pause and then register again
+    bool ends_by_signal;  // a signal that comes while no task runs ends the process
+    bool forwards_hangup; // SIGHUP ends nothing, and goes to a command that handles it
     struct task task;
 };
 

@@ -28,6 +28,8 @@ enum { SURVIVAL_NS = 500 * NS_PER_MS }; // warn if a process survives SIGKILL th
 enum { ACKNOWLEDGE_MS = 1000 }; // a runner that ignores REPORT_ENDED this long counts as frozen
 enum { MANAGER_WAIT_NS = 50 * NS_PER_MS }; // systemd signals a unit's processes within this time
 
+#define SUPERVISOR_NAME "actorctl-watch"
+
 struct watch {
     const struct task *task;
     const struct cgroup *cgroup;
@@ -305,8 +307,31 @@ static void replace_connection(struct watch *watch, int connection)
     }
 }
 
+static void forward_hangup(const struct watch *watch)
+{
+    // A command that is saving its data must not be disturbed.
+    if (watch->pid == 0 || watch->report.was_terminated || watch->has_manager_signal) {
+        return;
+    }
+    // Until its exec, the child only seems to block the signal. It has yet to read its settings.
+    if (process_has_name(watch->pid, SUPERVISOR_NAME)) {
+        return;
+    }
+
+    if (process_handles_signal(watch->pid, SIGHUP)) {
+        kill(watch->pid, SIGHUP);
+    } else {
+        dprintf(STDERR_FILENO, "actorctl: the command does not handle SIGHUP, so it does not get "
+                               "it; if it is a script, start its program with `exec`\n");
+    }
+}
+
 static void execute_directive(struct watch *watch, const struct directive *directive)
 {
+    if (directive->kind == DIRECTIVE_HANGUP) {
+        forward_hangup(watch);
+        return;
+    }
     if (directive->kind == DIRECTIVE_START) {
         watch->start = *directive;
         watch->deadline = directive->deadline;
@@ -459,7 +484,7 @@ static _Noreturn void supervise(int runner, const struct task *task, struct cgro
     struct watch watch = {
         .task = task, .cgroup = cgroup, .runner = runner, .held = -1, .has_runner = true};
     setsid();
-    prctl(PR_SET_NAME, "actorctl-watch");
+    prctl(PR_SET_NAME, SUPERVISOR_NAME);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     // Reset SIGCHLD: with an inherited SIG_IGN, waitpid() could not return the command's status.
     signal(SIGCHLD, SIG_DFL);

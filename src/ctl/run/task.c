@@ -2,6 +2,7 @@
 // The task that executes a command line.
 #include "task.h"
 
+#include "base/os/signals.h"
 #include "base/os/subprocess.h"
 
 #include <errno.h>
@@ -15,6 +16,7 @@
 
 static int execute(const void *context)
 {
+    signal_mask_one(SIG_UNBLOCK, SIGHUP); // a runner that forwards it has blocked it from the start
     return subprocess_execute(context);
 }
 

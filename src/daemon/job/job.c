@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "job.h"
 
+#include "base/os/signals.h"
 #include "daemon/base/log.h"
 #include "daemon/config/job_settings.h"
 #include "daemon/hooks/child.h"
@@ -109,6 +110,7 @@ static _Noreturn void become_runner(const char *program, const struct settings *
     setsid();
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     sigprocmask(SIG_SETMASK, mask, NULL);
+    signal_mask_one(SIG_BLOCK, SIGHUP); // it would end a runner that is still starting
     if (getppid() == agent && prepare_runner(settings)) {
         execv(program, (char *const *)words);
         dprintf(STDERR_FILENO, "actord: cannot run %s: %s\n", program, strerror(errno));
@@ -158,6 +160,13 @@ int job_take_socket(const char **path)
 {
     *path = job.path;
     return job.socket;
+}
+
+void job_forward_hangup(void)
+{
+    if (job.runner != 0) {
+        kill(job.runner, SIGHUP);
+    }
 }
 
 // --- The end -------------------------------------------------------------------------------------

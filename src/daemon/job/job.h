@@ -16,6 +16,9 @@ int job_start(const struct settings *settings, const sigset_t *mask);
 // Returns the listening socket, which the caller then owns, and its path.
 int job_take_socket(const char **path);
 
+// Passes SIGHUP to the runner, for a command that handles it.
+void job_forward_hangup(void);
+
 // Tells the runner to exit. job_kill() also denies the command its grace. Without a runner, both
 // do nothing.
 void job_stop(void);

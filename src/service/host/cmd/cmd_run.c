@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Implements `actorctl run`.
+#include "base/os/signals.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "ctl/run/run_options.h"
@@ -79,10 +80,15 @@ int cmd_run(const struct agent *agent, const struct args *args)
                                           .never_waits = args->never_waits,
                                           .is_confined = true,
                                           .ends_by_signal = true,
+                                          .forwards_hangup = !signal_has_terminal(),
                                           .task = task_from_command(args->arguments)};
     if (!run_require_local(agent)) {
         return STATUS_USAGE;
     }
+    if (settings.forwards_hangup) {
+        signal_mask_one(SIG_BLOCK, SIGHUP); // it must not end the wait for an earlier run either
+    }
+
     const char *job = getenv("ACTORD_JOB");
     int inode = job != NULL ? find_job_socket(job) : -1;
     if (inode >= 0) {

@@ -423,6 +423,15 @@ static void read_agent(struct shard_runner *runner)
 
 // --- The loop ------------------------------------------------------------------------------------
 
+static void forward_hangup(const struct shard_runner *runner)
+{
+    FOR_EACH_SLOT (slot, runner) {
+        if (slot->job.control.is_running && !runner->is_leaving) {
+            supervisor_direct(&slot->supervisor, &(struct directive){.kind = DIRECTIVE_HANGUP}, -1);
+        }
+    }
+}
+
 static void read_signals(struct shard_runner *runner)
 {
     struct signalfd_siginfo info;
@@ -430,6 +439,8 @@ static void read_signals(struct shard_runner *runner)
         if (info.ssi_signo == SIGCHLD) {
             while (waitpid(-1, NULL, WNOHANG) > 0) {
             }
+        } else if (info.ssi_signo == SIGHUP && runner->settings->forwards_hangup) {
+            forward_hangup(runner);
         } else if (runner->is_leaving) {
             kill_all(runner);
         } else {
