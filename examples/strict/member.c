@@ -23,6 +23,8 @@ struct member demo_join(const char *name, const char *group, struct actor_strict
     config = config != NULL ? config : actor_strict_config_new();
     end_unless(link != NULL && seat != NULL && config != NULL ? ACTOR_OK : ACTOR_ENOMEM, "");
     end_unless(actor_link_config_set_name(link, name), actor_link_config_why(link));
+    // The examples keep their data only in memory. To keep it across restarts, name a file.
+    end_unless(actor_strict_config_set_store(config, NULL), actor_strict_config_why(config));
     // Members on different hosts need a network transport and a key:
     //   actor_link_config_set_url(link, "mqtt://broker.example");
     //   actor_strict_config_set_key_file(config, "/etc/actord/demo.key");

@@ -499,9 +499,15 @@ class strict_config
     {
         check(config_ ? ACTOR_OK : ACTOR_ENOMEM);
     }
+    // A member that may vote needs one of these two calls.
     strict_config &store(const std::string &file)
     {
         return checked(actor_strict_config_set_store(get(), file.c_str()));
+    }
+    // All data is lost if a majority stops at once.
+    strict_config &store_in_memory()
+    {
+        return checked(actor_strict_config_set_store(get(), nullptr));
     }
     strict_config &key_file(const std::string &file)
     {

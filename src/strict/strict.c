@@ -194,6 +194,15 @@ int actor_strict_new(struct actor_strict **result, struct actor *actor,
                  "a station cannot be in a strict group, because it knows no members");
         return ACTOR_EUNSUPPORTED;
     }
+    // Voters without a file forget acknowledged calls, which must not happen by an oversight.
+    if (config->votes && !config->is_store_chosen) {
+        snprintf(config->errmsg, sizeof config->errmsg,
+                 "a member that may vote must choose its store, so that acknowledged calls outlast "
+                 "a restart: call actor_strict_config_set_store() with a file, or with NULL to "
+                 "keep them only in memory (in C++, store() or store_in_memory())");
+        return ACTOR_EINVAL;
+    }
+
     struct actor_strict *s = calloc(1, sizeof *s);
     bool is_taken = actor->election_ops != NULL || actor->shards != NULL || actor->voting != NULL;
     if (s == NULL || is_taken) {

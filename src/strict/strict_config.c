@@ -62,7 +62,11 @@ static int set_text(struct actor_strict_config *config, const char *name, char *
 
 int actor_strict_config_set_store(struct actor_strict_config *config, const char *file)
 {
-    return set_text(config, "the store's path", config->store, sizeof config->store, file);
+    int error = set_text(config, "the store's path", config->store, sizeof config->store, file);
+    if (error == ACTOR_OK) {
+        config->is_store_chosen = true;
+    }
+    return error;
 }
 
 int actor_strict_config_reset(struct actor_strict_config *config, const char *backup)

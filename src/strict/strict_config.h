@@ -15,6 +15,7 @@ struct custom_object {
 
 struct actor_strict_config {
     char store[STRICT_PATH_MAX]; // path of the store file; "": none
+    bool is_store_chosen;        // the program has chosen a file, or memory
     // If true, the next actor_strict_new() deletes the store, or replaces it with `backup` if that
     // is set. It also clears this flag, so the reset happens only once.
     bool is_reset;

@@ -145,6 +145,8 @@ int main(int argc, char **argv)
     if (strcmp(argv[3], "none") != 0) {
         snprintf(text, sizeof text, "%s/%s.db", argv[3], argv[1]);
         actor_strict_config_set_store(to, text);
+    } else {
+        actor_strict_config_set_store(to, NULL);
     }
     if (actor_link_new(&link_, link_config) != 0 ||
         actor_new(&actor, link_, config, NULL, NULL) != 0 ||

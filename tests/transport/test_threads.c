@@ -165,6 +165,7 @@ TEST(any_thread_may_call_a_strict_group)
     void *fault;
     uint8_t answer[9];
     size_t len = sizeof answer;
+    ck_assert_int_eq(actor_strict_config_set_store(config, NULL), ACTOR_OK);
     ck_assert_int_eq(actor_strict_config_set_voters(config, 1), ACTOR_OK);
     ck_assert_int_eq(actor_strict_config_set_expect(config, 1), ACTOR_OK);
     int error = actor_strict_new(&strict, node.actor, config);

@@ -117,9 +117,9 @@ class Strict:
             check(lib.actor_strict_config_add_object(config, encode(name), _OWN_OPS, handle),
                   lib.actor_strict_config_why(config))
         configure("actor_strict_config", config, {
-            "store": store, "key_file": key_file, "expect": expect, "voters": voters, "votes": votes,
-            "listen": listen, "address": address, "election": election, "replace": replace, "memory": memory,
-            "renamed_from": renamed_from})
+            "store": ffi.NULL if store is None else store, "key_file": key_file, "expect": expect, "voters": voters,
+            "votes": votes, "listen": listen, "address": address, "election": election, "replace": replace,
+            "memory": memory, "renamed_from": renamed_from})
         if reset:
             check(lib.actor_strict_config_reset(config, ffi.NULL), lib.actor_strict_config_why(config))
         self._actor = actor

@@ -136,7 +136,20 @@ static void test_strict()
 {
     asyncactor::link link(asyncactor::link_config().name("strict"));
     asyncactor::actor actor(link, quick("cpp-5"));
-    asyncactor::strict shared(actor, asyncactor::strict_config().expect(1));
+    std::string refusal;
+    try {
+        asyncactor::strict undecided(actor, asyncactor::strict_config().expect(1));
+    } catch (const asyncactor::error &error) {
+        refusal = error.what();
+    }
+    expect(refusal.find("store_in_memory()") != std::string::npos, "a voter must choose its store");
+
+    asyncactor::actor other(link, quick("cpp-observed"));
+    asyncactor::strict_config observes;
+    actor_strict_config_set_votes(observes.get(), false);
+    asyncactor::strict observer(other, observes); // needs no store, so it does not throw
+
+    asyncactor::strict shared(actor, asyncactor::strict_config().store_in_memory().expect(1));
     expect(shared.call("counter/c", "add", "[2]").json() == "2", "a call returns its response");
     expect(shared.call("dict/d", "get", R"(["k"])").result == ACTOR_NONE, "or its refusal");
     std::string value;

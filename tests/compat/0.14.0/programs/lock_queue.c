@@ -76,6 +76,7 @@ int main(int argc, char **argv)
     bool is_ready = false;
     actor_link_config_set_url(node, argv[argc - 1]);
     actor_link_config_set_name(node, "a");
+    actor_strict_config_set_store(config, NULL);
     actor_strict_config_set_expect(config, 1);
     SHOW(actor_strict_config_check(config));
     if (actor_link_new(&connection, node) != ACTOR_OK ||
