@@ -45,6 +45,7 @@ struct connection {
     int fd;
     struct stream *stream; // NULL: the response is not streamed
     bool is_withheld;      // `stream` is buffered until complete, and freed with the request
+    bool has_events;       // `stream` is an event stream, which is complete after any event
     bool is_evicted;
     uint64_t responded_ms; // time of the last response, or when the connection was accepted
     size_t body_len;       // body bytes received for the current request
@@ -61,6 +62,7 @@ struct server {
     struct connection *connections;
     unsigned connection_count;
     bool must_run_again; // the current MHD_run() has closed a connection, or written to a stream
+    bool is_closing;
     const struct site *site;
     char endpoint[108];
 };
@@ -309,6 +311,7 @@ static enum MHD_Result respond(struct server *server, struct MHD_Connection *con
     }
     clear_body(state);
     state->stream = response.stream;
+    state->has_events = response.type != NULL && strcmp(response.type, "text/event-stream") == 0;
     if (state->stream != NULL) {
         attach_stream(server, connection);
     }
@@ -333,6 +336,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
                                   const char *path, const char *method, const char *version,
                                   const char *body, size_t *body_len, void **request_context)
 {
+    const struct server *server = context;
     struct connection *state = connection_of(connection);
     (void)version;
     if (state == NULL) {
@@ -340,6 +344,10 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     }
     if (state->is_withheld) {
         return respond_when_complete(connection);
+    }
+    // A new request could suspend its connection, and MHD_stop_daemon() would then abort.
+    if (server->is_closing) {
+        return MHD_NO;
     }
     if (*request_context == NULL) {
         *request_context = context;
@@ -570,13 +578,20 @@ static void on_handle_closed(uv_handle_t *handle)
     }
 }
 
+// Returns whether there was a stream.
 static bool end_streams(const struct server *server)
 {
     bool has_stream = false;
     for (const struct connection *each = server->connections; each != NULL; each = each->next) {
-        if (each->stream != NULL) {
+        if (each->stream == NULL) {
+            continue;
+        }
+        has_stream = true;
+        if (each->has_events) {
             stream_end(each->stream);
-            has_stream = true;
+        } else {
+            // A proper end would pass an empty or partial body off as the result.
+            stream_drop_if_unfinished(each->stream);
         }
     }
     return has_stream;
@@ -594,6 +609,7 @@ static void finish_streams(const struct server *server)
 void server_close(struct server *server)
 {
     if (server != NULL) {
+        server->is_closing = true;
         http_endpoint_remove(server->endpoint);
         finish_streams(server);
         uv_close((uv_handle_t *)&server->timer, on_handle_closed);

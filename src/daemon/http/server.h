@@ -77,7 +77,8 @@ int server_open(struct server **server, struct uv_loop_s *loop, const char *endp
 int server_adopt(struct server **server, struct uv_loop_s *loop, int fd, const struct site *site,
                  char *message, size_t message_size);
 
-// Closes all connections. The server is freed in the next loop iteration. Accepts NULL.
+// Closes all connections: ends the event streams, breaks off unfinished responses, and serves no
+// further request. The server is freed in the next loop iteration. Accepts NULL.
 void server_close(struct server *server);
 
 #endif

@@ -160,6 +160,14 @@ void stream_end(struct stream *stream)
     resume(stream);
 }
 
+void stream_drop_if_unfinished(struct stream *stream)
+{
+    if (!stream->is_ended) {
+        drop(stream);
+        resume(stream);
+    }
+}
+
 // --- Callbacks of libmicrohttpd ------------------------------------------------------------------
 
 static ssize_t on_read(void *context, uint64_t position, char *to, size_t capacity)

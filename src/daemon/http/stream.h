@@ -61,6 +61,8 @@ bool stream_await_end(struct stream *stream);
 // Creates the libmicrohttpd response for a stream. Returns NULL if the client is gone or memory is
 // short. The response takes ownership of the stream, unless stream_withhold() was called.
 struct MHD_Response *stream_response(struct stream *stream);
+// Disconnects the client, unless stream_end() was called.
+void stream_drop_if_unfinished(struct stream *stream);
 bool stream_is_withheld(const struct stream *stream);
 void stream_free(struct stream *stream); // only for a stream that no response owns
 
