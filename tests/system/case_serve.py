@@ -5,6 +5,7 @@ tests/install/systemd/services.py covers units, and tests/install/containers cov
 
 import contextlib
 import fcntl
+import json
 import os
 import pathlib
 import re
@@ -577,6 +578,33 @@ def serve_waits_only_for_unfenced_block_devices(world: World) -> None:
         command = ["env", f"OCF_ROOT={world.dir}", ACTORD, "--check", "-c", config]
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         check(done.returncode == 0 and ("include 40 s" in done.stdout) == (resource in waiting), done)
+
+
+@case(seconds=2)
+def serve_waits_for_what_stops_before_a_disk(world: World) -> None:
+    """The wait includes each OCF resource that starts after a disk, with the timeout that its agent advertises."""
+    metadata = '<resource-agent><actions><action name="stop" timeout="120s"/></actions></resource-agent>'
+    for name in ("Filesystem", "Agent"):
+        subprocess.run(["install", "-D", "/dev/stdin", world.dir / "resource.d/test" / name],
+                       input=f"#!/bin/sh\necho '{metadata}'\n".encode(), check=True)
+    config = world.dir / "disk.conf"
+    config.touch(0o644)
+    before, after = ocf("before", "timeout = 7"), ocf("after", "timeout = 5")
+    for resources, wait in (
+        ((before, disk("/dev/sdb1")), 40),
+        ((before, disk("/dev/sdb1"), after), 45),
+        ((disk("/dev/sdb1"), ocf("database"), ocf("fenced", "timeout = 5 fenced = true")), 165),
+        ((disk("/dev/sdb1", "fenced = true"), after), None),
+        ((before, after), None),
+    ):
+        config.write_text(f"transport = 'local:'\ngroup g {{ service {{ {' '.join(resources)} }} }}\n")
+        checked, printed = (
+            subprocess.run(["env", f"OCF_ROOT={world.dir}", ACTORD, option, "-c", config],
+                           capture_output=True, text=True, check=True).stdout
+            for option in ("--check", "--print-services")
+        )
+        check(f"include {wait} s" in checked if wait else "bounds include" not in checked, checked)
+        check(json.loads(printed)["services"]["g"].get("unmount") == wait, printed)
 
 
 @case(seconds=1)

@@ -308,15 +308,28 @@ static bool is_unfenced_disk(const json_t *service, const json_t *resource)
     return device != NULL && is_block_device(device);
 }
 
-// Returns how many seconds a former leader may need to unmount its disks, one after another (rule
-// L12). Call after apply_metadata().
+// Returns the position of the disk that stops last, or the number of resources if there is none.
+static size_t first_unfenced_disk(const json_t *service)
+{
+    const json_t *resources = json_object_get(service, "resources");
+    size_t i = 0;
+    while (i < json_array_size(resources) &&
+           !is_unfenced_disk(service, json_array_get(resources, i))) {
+        i++;
+    }
+    return i;
+}
+
+// Returns how many seconds a former leader may need to unmount its disks (rule L12). It stops its
+// OCF resources one after another, in reverse order, and kills the other kinds under its lease.
+// Call after apply_metadata().
 static double unmount_s(const json_t *service)
 {
     const json_t *resources = json_object_get(service, "resources");
     double sum_s = 0;
-    for (size_t i = 0; i < json_array_size(resources); i++) {
+    for (size_t i = first_unfenced_disk(service); i < json_array_size(resources); i++) {
         const json_t *resource = json_array_get(resources, i);
-        if (is_unfenced_disk(service, resource)) {
+        if (is_kind(resource, "ocf")) {
             const json_t *advertised =
                 json_object_get(json_object_get(resource, "timeouts"), "stop");
             sum_s += MAX(json_number_value(json_object_get(resource, "timeout")),
@@ -395,8 +408,8 @@ int64_t services_takeover_wait_ns(const struct settings *settings, const char *g
     int device = watchdog_number(service, "device");
     const json_t *resources = json_object_get(service, "resources");
     struct diagnostics ignored = {0}; // services_inspect() reports them
-    for (size_t i = 0; i < json_array_size(resources); i++) {
-        if (is_unfenced_disk(service, json_array_get(resources, i))) {
+    for (size_t i = first_unfenced_disk(service); i < json_array_size(resources); i++) {
+        if (is_kind(json_array_get(resources, i), "ocf")) {
             apply_metadata(json_array_get(resources, i), "", &ignored);
         }
     }
