@@ -53,6 +53,7 @@ const char *actor_strict_config_why(const struct actor_strict_config *config);
 // Sets the SQLite file that stores this member's state. NULL: memory only. A member without a file
 // restarts as a new member, and all data is lost if a majority stops at once. actor_strict_new()
 // therefore requires this call, except for a member that may not vote, whose default is memory.
+// An empty name is refused.
 int actor_strict_config_set_store(struct actor_strict_config *config, const char *file);
 // Makes the next actor_strict_new() delete the stored state and start as a new member. If `backup`
 // names a file from actor_strict_backup(), the member bootstraps a new cluster from that file. An

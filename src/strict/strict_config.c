@@ -62,6 +62,12 @@ static int set_text(struct actor_strict_config *config, const char *name, char *
 
 int actor_strict_config_set_store(struct actor_strict_config *config, const char *file)
 {
+    // An empty name usually comes from an unset variable, and must not select memory.
+    if (file != NULL && file[0] == '\0') {
+        return set_error(config, "the store's name is empty; name a file, or choose memory "
+                                 "(`none` in actord, NULL in C, None in Python)");
+    }
+
     int error = set_text(config, "the store's path", config->store, sizeof config->store, file);
     if (error == ACTOR_OK) {
         config->is_store_chosen = true;

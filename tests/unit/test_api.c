@@ -307,6 +307,21 @@ TEST(calls_without_an_error_code_ignore_null_and_return_empty_results)
                       0);
 }
 
+// The error is remembered, so a program that ignores the setter's result cannot start either.
+TEST(empty_name_of_keys_or_authorities_is_refused, .loops = 2)
+{
+    int (*const setters[])(struct actor_link_config *, const char *) = {actor_link_config_set_keys,
+                                                                        actor_link_config_set_ca};
+    struct actor_link_config *config = actor_link_config_new();
+    ck_assert_int_eq(setters[_i](config, ""), ACTOR_EINVAL);
+    ck_assert_int_eq(actor_link_config_check(config), ACTOR_EINVAL);
+    ck_assert_ptr_nonnull(strstr(actor_link_config_why(config), "name is empty"));
+
+    ck_assert_int_eq(setters[_i](config, NULL), ACTOR_OK);
+    ck_assert_int_eq(actor_link_config_check(config), ACTOR_OK);
+    actor_link_config_free(config);
+}
+
 TEST(oversized_string_is_refused)
 {
     enum { OVERSIZE = 1 << 20 };

@@ -87,6 +87,7 @@ static const char *const good[] = {
     "prefix = \"a{b\"\n",
     "group g { value = \"[1, 2]\" }\n",
     "group g { locked = true never = false }\n",
+    "password-file = '' tls { cert = '' key = '' }\n",
 #ifdef HAVE_MQTT
     "transport = mqtt://broker.example:1883\n",
 #endif
@@ -104,6 +105,9 @@ static const struct {
 } bad[] = {
     {"service { unit = a }\n", "x.conf:1: service belongs in a group"},
     {"group g { service { unit = a } }\n", "group g: a service needs `transport`"},
+    {"key-file = \"${ACTORD_TEST_UNSET:-}\"\n", "x.conf:1: key-file : the file's name is empty"},
+    {"tls { ca = '' }\n", "x.conf:1: ca : the file's name is empty"},
+    {"group g { strict = '' }\n", "x.conf:1: strict : the store's name is empty"},
     {"group g { service {  } }\n", "x.conf:1: service: nothing to run"},
     {"group g { service { unit = a } service { unit = b } }\n", "x.conf:1: service is set twice"},
     {"group g { service { unit = a check { exec = b } unit = c } }\n",

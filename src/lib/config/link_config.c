@@ -309,8 +309,20 @@ int actor_link_config_set_password_file(struct actor_link_config *config, const 
     return set_access_file(config, __func__, ACCESS_PASSWORD_FILE, path);
 }
 
+// An empty name usually comes from an unset variable, and must not turn a protection off.
+static int refuse_empty_name(struct actor_link_config *config, const char *setter,
+                             const char *otherwise)
+{
+    return config_error(&config->errors, setter,
+                        "the file's name is empty; name a file, or leave the setting out to %s",
+                        otherwise);
+}
+
 int actor_link_config_set_keys(struct actor_link_config *config, const char *path)
 {
+    if (config != NULL && path != NULL && path[0] == '\0') {
+        return refuse_empty_name(config, __func__, "run without encryption");
+    }
     return set_file(config, __func__, offsetof(struct actor_link_config, keys_file), path);
 }
 
@@ -321,6 +333,9 @@ int actor_link_config_set_state_directory(struct actor_link_config *config, cons
 
 int actor_link_config_set_ca(struct actor_link_config *config, const char *path)
 {
+    if (config != NULL && path != NULL && path[0] == '\0') {
+        return refuse_empty_name(config, __func__, "trust the system's authorities");
+    }
     return set_access_file(config, __func__, ACCESS_CA, path);
 }
 

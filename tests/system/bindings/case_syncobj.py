@@ -80,6 +80,7 @@ def state_survives(world: World) -> None:
         shutil.copy(world.dir / f"a.db{suffix}", world.dir / f"copy.db{suffix}")
     node.expect_error("Notes('copy', [], [ReplCounter(), ReplLockManager()], URL, journalFile=DIR / 'copy.db')",
                       "belongs to node renamed")
+    node.expect_error("Notes('empty', [], [ReplCounter(), ReplLockManager()], URL, journalFile='')", "name is empty")
 
 
 @case(seconds=4)

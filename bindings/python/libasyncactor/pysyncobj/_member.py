@@ -58,7 +58,8 @@ class Member:
         self.conf = conf
         self.listed = frozenset([*others, *([] if node is None else [node])])
         self.settings = {
-            "store": conf.journalFile or conf.fullDumpFile, "voters": _VOTERS_MAX, "votes": node is not None,
+            "store": conf.fullDumpFile if conf.journalFile is None else conf.journalFile,
+            "voters": _VOTERS_MAX, "votes": node is not None,
             "election": min(max(conf.raftMinTimeout, conf.raftMaxTimeout / 2, 0.1), 60), "memory": STATE_BYTES_MAX,
             "expect": 1 if self.listed == {node} else None, **settings}
         self.has_secret = conf.password is not None or settings.get("key_file") is not None
