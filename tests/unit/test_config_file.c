@@ -87,6 +87,10 @@ static const char *const good[] = {
     "prefix = \"a{b\"\n",
     "group g { value = \"[1, 2]\" }\n",
     "group g { locked = true never = false }\n",
+    "group g { on { event = '*' exec = a } on { event = { join, unsteady } exec = b } }\n",
+    "on { event = steady exec = a } group g { never = true }\n",
+    "transport = local: group g { shards = 4 on { event = steady exec = a } }\n",
+    "link = local:/a group g { shards = 4 on { event = steady exec = a } }\n",
     "password-file = '' tls { cert = '' key = '' }\n",
 #ifdef HAVE_MQTT
     "transport = mqtt://broker.example:1883\n",
@@ -105,6 +109,11 @@ static const struct {
 } bad[] = {
     {"service { unit = a }\n", "x.conf:1: service belongs in a group"},
     {"group g { service { unit = a } }\n", "group g: a service needs `transport`"},
+    {"group g { on { event = { join, steady } exec = a } }\n",
+     "group g: a hook on `steady` needs `transport`"},
+    {"on { event = steady exec = a } group g { never = true } group h { }\n",
+     "group h: a hook on `steady` needs `transport`"},
+    {"group g { shards = 4 }\n", "group g: `shards` needs `transport`"},
     {"key-file = \"${ACTORD_TEST_UNSET:-}\"\n", "x.conf:1: key-file : the file's name is empty"},
     {"tls { ca = '' }\n", "x.conf:1: ca : the file's name is empty"},
     {"group g { strict = '' }\n", "x.conf:1: strict : the store's name is empty"},

@@ -126,8 +126,8 @@ static bool load_record(struct raw_values *raw_values, char *const *fields)
         return raw_values_add_group(raw_values, fields[FIELD_GROUP]);
     }
     return raw_values_add(raw_values, setting, rank,
-                          rank == FROM_SECTION ? fields[FIELD_GROUP] : NULL, fields[FIELD_WHERE],
-                          fields[FIELD_TEXT]);
+                          rank == FROM_SECTION ? fields[FIELD_GROUP] : NULL,
+                          fields[FIELD_WHERE], fields[FIELD_TEXT]);
 }
 
 bool raw_values_load(struct raw_values *raw_values, FILE *file)
@@ -221,6 +221,12 @@ const char *raw_values_text(const struct raw_values *raw_values, const char *nam
 {
     const struct raw_value *best = find_effective(raw_values, option_by_name(name), NULL);
     return best != NULL ? best->text : NULL;
+}
+
+bool raw_values_lack_transport(const struct raw_values *raw_values)
+{
+    return raw_values->groups > 0 && raw_values_text(raw_values, "transport") == NULL &&
+           raw_values_text(raw_values, "link") == NULL;
 }
 
 const struct raw_value *raw_values_service_of(const struct raw_values *raw_values,
@@ -345,6 +351,38 @@ static bool service_has(const struct settings *settings, const char *group, cons
     return has;
 }
 
+// A hook on `*` may only log, so it does not count.
+static bool has_steady_hook(const struct group_settings *group)
+{
+    for (int i = 0; i < group->hook_count; i++) {
+        uint64_t events = group->hooks[i].events;
+        if ((events & 1U << ACTOR_EVENT_STEADY) != 0 && !hook_spec_is_wildcard(events)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Refuses work that each host would do alone. A runner is refused when it registers.
+static void check_transport(const struct settings *settings, const struct group_settings *group,
+                            const char *where, struct diagnostics *diagnostics)
+{
+    if (raw_values_service_of(settings->raw_values, group->name) != NULL &&
+        raw_values_text(settings->raw_values, "transport") == NULL) {
+        diagnostics_add(diagnostics, where, "a service" NEEDS_TRANSPORT);
+    }
+    if (!raw_values_lack_transport(settings->raw_values)) {
+        return;
+    }
+
+    if (group->shards != NULL) {
+        diagnostics_add(diagnostics, where, "`shards`" NEEDS_TRANSPORT);
+    }
+    if (has_steady_hook(group) && !group->never_leads) {
+        diagnostics_add(diagnostics, where, "a hook on `steady`" NEEDS_TRANSPORT);
+    }
+}
+
 static void check_groups(struct settings *settings, struct diagnostics *diagnostics)
 {
     char where[80];
@@ -359,12 +397,7 @@ static void check_groups(struct settings *settings, struct diagnostics *diagnost
             diagnostics_add(diagnostics, where, "%s", actor_config_why(group->config));
         }
         group->declares_shards = service_has(settings, group->name, "shards");
-        if (raw_values_service_of(settings->raw_values, group->name) != NULL &&
-            raw_values_text(settings->raw_values, "transport") == NULL) {
-            diagnostics_add(diagnostics, where,
-                            "a service needs `transport`, such as mqtt://HOST, or every host would "
-                            "run it; for a single host, write local:");
-        }
+        check_transport(settings, group, where, diagnostics);
         if (group->declares_shards && group->shards != NULL) {
             diagnostics_add(diagnostics, where,
                             "`shards` outside the service is for hooks; remove it");

@@ -54,6 +54,16 @@ void raw_values_free(struct raw_values *raw_values);
 // Returns the value in force for an agent-wide setting, or NULL if the setting was not given.
 const char *raw_values_text(const struct raw_values *raw_values, const char *name);
 
+// Whether the file has groups, but nothing names a transport. Each host is then alone in its
+// groups, probably by mistake. A group that only the command line names is often meant for the
+// local bus.
+bool raw_values_lack_transport(const struct raw_values *raw_values);
+
+// The end of a refusal, after the name of what would run.
+#define NEEDS_TRANSPORT                                                                         \
+    " needs `transport` in the agent's settings, such as mqtt://HOST, or every host would run " \
+    "it; for a single host, write transport = local:"
+
 // Returns the group's `service` section, or NULL.
 const struct raw_value *raw_values_service_of(const struct raw_values *raw_values,
                                               const char *group);

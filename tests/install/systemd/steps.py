@@ -77,7 +77,8 @@ JOB_NAME = r"slow\x2djob.service"  # systemctl prints such a name in quotes
 JOB_WATCHED_LINES = 125  # 2.5 s of the successor's job, which outlasts the stop of an old job
 
 # The hooks record their progress. The hook on `steady` is still running when the agent stops.
-HOOKS = """group hooked {
+HOOKS = """transport = "local:"
+group hooked {
     gap = 0.3
     on { event = steady exec = { "/bin/bash", "/usr/local/lib/endless" } timeout = 600 }
 }

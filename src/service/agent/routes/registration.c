@@ -7,6 +7,7 @@
 #include "base/util/time_units.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
+#include "daemon/config/raw_values.h"
 #include "service/agent/failover/holds.h"
 #include "service/agent/failover/runners.h"
 #include "service/agent/incidents/incidents.h"
@@ -62,6 +63,9 @@ static const char *add(struct agent_group *group, const struct request *request,
     }
     if (!auth_may_change(group->agent, request)) {
         return "registration over TCP needs --token-file";
+    }
+    if (raw_values_lack_transport(group->agent->settings->raw_values)) {
+        return "a runner" NEEDS_TRANSPORT;
     }
     struct runner_entry runner = {.grace_ns = grace_ms * NS_PER_MS,
                                   .is_once = request_query(request, "once") != NULL,

@@ -7,6 +7,7 @@
 #include "asyncactor/sharding.h"
 #include "base/format/exact_json.h"
 #include "base/os/clock.h"
+#include "daemon/config/raw_values.h"
 #include "daemon/http/stream.h"
 #include "service/agent/failover/shard_holder.h"
 
@@ -35,7 +36,9 @@ static void greet(const struct agent_group *group, struct stream *stream)
 static void open_runner(struct agent_group *group, const char *id, struct response *response)
 {
     struct shard_client client = {0};
-    if (group->settings->is_strict) {
+    if (raw_values_lack_transport(group->agent->settings->raw_values)) {
+        response_error(response, 409, "a runner" NEEDS_TRANSPORT);
+    } else if (group->settings->is_strict) {
         response_error(response, 409,
                        "a strict group has no shards; use its locks, or another group");
     } else if (group->settings->shards != NULL) {
