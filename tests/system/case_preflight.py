@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """actord --check, the limits of configuration files, and secret files as editors save them."""
 import os
+import re
 import socket
 import subprocess
 
@@ -158,6 +159,16 @@ def check_names_mistakes(world: World) -> None:
         done = run(world, repair, "--check")
         check(done.returncode == 0 and not done.stderr, f"{repair}: {done.returncode} {done.stderr}")
     world.await_word(world.node("$HOSTNAME"), "warning: .*taken literally")
+
+
+@case(seconds=1)
+def voters_come_from_one_place(world: World) -> None:
+    """Voters on the command line are not added to those of the file. A group that is not joined does not count."""
+    for text in ("voters = { a, b, c }", "group g { voters = { a, b, c } }"):
+        done = run(world, f"{UDP} node = a {text}", "--check", "--voters", "d,e")
+        check(done.returncode == 2 and "also has the voters at --voters" in done.stderr, done)
+    done = run(world, f"{UDP} node = a group g {{ voters = {{ d, e, f }} }}", "--check", "-g", "h", "--voters", "a,b,c")
+    check(done.returncode == 0 and "3 voters" in done.stdout, done)
 
 
 @case(seconds=2)

@@ -428,11 +428,39 @@ static void check_groups(struct settings *settings, struct diagnostics *diagnost
     }
 }
 
+// Lists add up, but a sum of voters has another majority than each of its parts.
+static void check_voters(const struct raw_values *raw_values, const char *group,
+                         struct diagnostics *diagnostics)
+{
+    const struct option_def *setting = option_by_name("voters");
+    const struct raw_value *first = NULL;
+    for (int i = 0; i < raw_values->count; i++) {
+        struct raw_value *raw = &raw_values->all[i];
+        if (!applies_to(raw, setting, group)) {
+            continue;
+        }
+        if (first == NULL) {
+            first = raw;
+        }
+        if (raw->rank != first->rank) {
+            char error[DIAGNOSTIC_MAX_BYTES / 2];
+            snprintf(error, sizeof error,
+                     "the group %s also has the voters at %s; set each group's voters in one place",
+                     group, first->where);
+            report_error(raw, error, diagnostics);
+            return;
+        }
+    }
+}
+
 void raw_values_apply(struct raw_values *raw_values, struct settings *settings,
                       struct diagnostics *diagnostics)
 {
     check_all(raw_values, diagnostics);
     create_groups(raw_values, settings, diagnostics);
+    for (int i = 0; i < settings->group_count; i++) {
+        check_voters(raw_values, settings->groups[i].name, diagnostics);
+    }
     for (int i = 0; i < options_count; i++) {
         const struct option_def *setting = &options_table[i];
         if (!setting->is_per_group && setting != option_by_name("group")) {
