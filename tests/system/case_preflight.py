@@ -138,7 +138,8 @@ MISTAKES = (  # a mistake, its repair, the exit status, and words of the message
     (f"{MQTT} strict-expect = 3", f"{MQTT} strict-expect = 3 group g {{ strict = none }} group h {{ }}",
      0, "unless strict"),
     (f"{UDP} homeassistant = true", f"{MQTT} homeassistant = true", 0, "no MQTT broker"),
-    (f"{SERF} profile = lan", f"{SERF} profile = lan gap = 0.8", 0, "gap to at least 0.8"),
+    (f"{SERF} profile = lan gap = 0.3", f"{SERF} profile = lan", 0, "gap to at least 0.8"),
+    (f"{SERF} profile = lan lease = 1", f"{SERF} profile = lan lease = 1.6", 0, "gap to at least 0.8"),
 )
 
 
@@ -159,6 +160,19 @@ def check_names_mistakes(world: World) -> None:
         done = run(world, repair, "--check")
         check(done.returncode == 0 and not done.stderr, f"{repair}: {done.returncode} {done.stderr}")
     world.await_word(world.node("$HOSTNAME"), "warning: .*taken literally")
+
+
+@case(seconds=1)
+def lan_on_serf_has_a_longer_gap(world: World) -> None:
+    """The gap is 0.8 s, except in a group whose own cycle, lease or settle is too short for that."""
+    gaps = {"": "0.8", "cycle = 2.4": "0.8", "lease = 11.6": "0.8", "lease = shortest": "0.8", "gap = 0.2": "0.2",
+            "cycle = 2": "0.3", "lease = 1500ms": "0.3", "settle = 7": "0.3"}
+    groups = "".join(f"group g{number} {{ {line} }}\n" for number, line in enumerate(gaps))
+    done = run(world, f"{SERF} profile = lan\n{groups}", "--check")
+    check(re.findall(r"^  gap = (\S+)", done.stdout, re.MULTILINE) == list(gaps.values()), done)
+    check(re.findall(r"cycle \S+ s, gap (\S+) s", done.stdout) == list(gaps.values()), done.stdout)
+    done = run(world, f"{SERF} profile = lan gap = 0.8 cycle = 2", "--check")
+    check(done.returncode == 2 and "at least 3 gap" in done.stderr, done)
 
 
 @case(seconds=1)

@@ -15,12 +15,12 @@ WEBSOCKET_WARNING = "several packets in one frame"
 
 @case(seconds=1)
 def check_bounds_follow_the_transport(world: World) -> None:
-    """Only a transport that detects crashes hastens the next turn, and only one without TCP shortens the gap."""
+    """Only a transport that detects crashes hastens the next turn, and the profile's gap fits the transport."""
     for url, detects_crashes, gap in (
         (f"local:{world.dir}/bus", True, 0.12),
         ("mqtt://127.0.0.1:1", True, 0.3),
         ("wss://127.0.0.1:1", True, 0.3),
-        ("serf://127.0.0.1:1", False, 0.3),
+        ("serf://127.0.0.1:1", False, 0.8),
         (f"udp://127.0.0.1:{free_port()}?peer=127.0.0.2", False, 0.12),
     ):
         done = world.run("--check", "-g", "g", "-t", url, "--profile", "lan")

@@ -54,6 +54,30 @@ TEST(a_section_is_a_group_and_beats_what_stands_outside)
     ck_assert_int_eq(cycle_ms_of(1), 7000);
 }
 
+// A reload that restarts the agent saves and loads the values.
+TEST(shortened_profile_gap_stays_with_its_group_across_a_restart)
+{
+    raw_values_add(settings.raw_values, option_by_name("gap"), FROM_PROFILE, NULL, "--profile",
+                   LAN_GAP_SERF);
+    read_text("group short { lease = 1 } group usual { }");
+    FILE *file = tmpfile();
+    ck_assert_ptr_nonnull(file);
+    raw_values_save(settings.raw_values, file);
+    rewind(file);
+
+    settings_free(&settings);
+    ck_assert(settings_init(&settings, &diagnostics) && raw_values_load(settings.raw_values, file));
+    fclose(file);
+    raw_values_apply(settings.raw_values, &settings, &diagnostics);
+    ck_assert_msg(diagnostics.count == 0, "%s", diagnostics.lines[0]);
+
+    struct actor_times times;
+    actor_config_times(settings.groups[0].config, &times);
+    ck_assert_int_eq(times.gap_ns, 300000000);
+    actor_config_times(settings.groups[1].config, &times);
+    ck_assert_int_eq(times.gap_ns, 800000000);
+}
+
 TEST(lists_have_each_element_once)
 {
     static const char *const places[] = {"/a", "/b", "/c", "/d", "/e", "/f"};

@@ -114,6 +114,8 @@ class Actor:
             raise TypeError("voters must be a list of node names")
         for voter in voters:
             lib.actor_config_add_voter(config, encode(voter))
+        if gap is None:
+            self.link._fit_profile_gap(config)
         check(lib.actor_config_check(config), lib.actor_config_why(config))
         self._handle = Handle(NOT_STARTED)
         self._steady_epoch = ffi.new("uint64_t[]", lib.NOTES_MAX)  # see note_epoch_and_keep(); 0 without the role

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 
 NOT_STARTED = "the actor was never started; use `with actor:` or call start()"
 
+_LAN_GAP, _LAN_GAP_TCP, _LAN_GAP_SERF = 0.12, 0.3, 0.8  # as in actord
 _LOG_LEVELS = {3: logging.ERROR, 4: logging.WARNING, 5: logging.INFO}
 _links: weakref.WeakSet[Link] = weakref.WeakSet()
 _open_links: set[Link] = set()  # the C library points into these objects
@@ -120,16 +121,26 @@ class Link:
         return (any(url.lower().startswith((b"mqtt:", b"mqtts:", b"ws:", b"wss:")) for url in self._urls)
                 or any(actor._has_witness for actor in self._actors))
 
+    @property
+    def _uses_serf(self) -> bool:
+        return self._urls[0].lower().startswith(b"serf:")
+
     def _apply_profile(self, config: Any, has_witness: bool) -> None:
         """Sets the profile's defaults in a group's configuration. The other profiles keep those of the library."""
         if self._profile == "lan":
             has_tcp = has_witness or not all(url.startswith((b"udp:", b"local:")) for url in self._urls)
-            configure("actor_config", config, {"cycle": 5, "gap": 0.3 if has_tcp else 0.12})
+            gap = _LAN_GAP_TCP if has_tcp else _LAN_GAP
+            configure("actor_config", config, {"cycle": 5, "gap": _LAN_GAP_SERF if self._uses_serf else gap})
             lib.actor_config_set_lease(config, lib.ACTOR_LEASE_SHORTEST)
         elif self._profile == "metered":
             lib.actor_config_set_lease(config, lib.ACTOR_LEASE_LONGEST)
             if self._uses_mqtt:
                 lib.actor_config_set_ask_after(config, 2**63 - 1)  # never
+
+    def _fit_profile_gap(self, config: Any) -> None:
+        """Shortens the profile's gap on Serf if the program's own cycle, lease or settle is too short for it."""
+        if self._profile == "lan" and self._uses_serf and lib.actor_config_check(config) < 0:
+            configure("actor_config", config, {"gap": _LAN_GAP_TCP})
 
     def _refuse_inherited_mqtt(self) -> None:
         if _inherits_mqtt and self._uses_mqtt:

@@ -497,7 +497,7 @@ static void review_group(const struct review *review, const struct group_setting
         times.gap_ns < SERF_GAP_MIN_NS) {
         diagnostics_add(review->warnings, where,
                         "Serf can delay a message beyond the gap of %g s, and two nodes then lead; "
-                        "set gap to at least 0.8, also with the profile lan",
+                        "set gap to at least 0.8, with a cycle and a lease that allow it",
                         (double)times.gap_ns / 1e9);
     }
     if (group->is_strict && leaves_host(review->transport) &&

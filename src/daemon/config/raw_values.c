@@ -59,7 +59,8 @@ static const struct option_def *resolve_option(const struct option_def *setting,
 bool raw_values_add(struct raw_values *raw_values, const struct option_def *setting,
                     enum precedence rank, const char *group, const char *where, const char *text)
 {
-    if (!grow(raw_values) || (group != NULL && !raw_values_add_group(raw_values, group))) {
+    bool has_section = group != NULL && rank == FROM_SECTION;
+    if (!grow(raw_values) || (has_section && !raw_values_add_group(raw_values, group))) {
         return false;
     }
     struct raw_value *raw = &raw_values->all[raw_values->count++];
@@ -126,7 +127,7 @@ static bool load_record(struct raw_values *raw_values, char *const *fields)
         return raw_values_add_group(raw_values, fields[FIELD_GROUP]);
     }
     return raw_values_add(raw_values, setting, rank,
-                          rank == FROM_SECTION ? fields[FIELD_GROUP] : NULL,
+                          fields[FIELD_GROUP][0] != '\0' ? fields[FIELD_GROUP] : NULL,
                           fields[FIELD_WHERE], fields[FIELD_TEXT]);
 }
 
@@ -351,6 +352,28 @@ static bool service_has(const struct settings *settings, const char *group, cons
     return has;
 }
 
+// The user's cycle, lease or settle may be too short for the gap that the profile lan has on Serf.
+// The group then gets the gap of the other TCP transports, of which mistakes.c warns.
+static void fit_profile_gap(struct settings *settings, struct group_settings *group,
+                            struct diagnostics *diagnostics)
+{
+    struct raw_values *raw_values = settings->raw_values;
+    const struct option_def *setting = option_by_name("gap");
+    const struct raw_value *gap = find_effective(raw_values, setting, group->name);
+    if (gap == NULL || gap->rank != FROM_PROFILE || strcmp(gap->text, LAN_GAP_SERF) != 0) {
+        return;
+    }
+    if (actor_config_check(group->config) == ACTOR_OK) {
+        return;
+    }
+
+    if (!raw_values_add(raw_values, setting, FROM_PROFILE, group->name, gap->where, LAN_GAP_TCP)) {
+        diagnostics_add(diagnostics, "settings", "out of memory");
+        return;
+    }
+    apply(raw_values, setting, settings, group, diagnostics);
+}
+
 // A hook on `*` may only log, so it does not count.
 static bool has_steady_hook(const struct group_settings *group)
 {
@@ -393,6 +416,7 @@ static void check_groups(struct settings *settings, struct diagnostics *diagnost
         if (group->waits_for_all && actor_config_voters(group->config) == 0) {
             diagnostics_add(diagnostics, where, "wait-for-all needs `voters`, to know the hosts");
         }
+        fit_profile_gap(settings, group, diagnostics);
         if (actor_config_check(group->config) != ACTOR_OK) {
             diagnostics_add(diagnostics, where, "%s", actor_config_why(group->config));
         }

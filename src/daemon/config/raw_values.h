@@ -10,12 +10,17 @@
 // Precedence, from lowest to highest.
 enum precedence { FROM_PROFILE, FROM_CREDENTIALS, FROM_FILE, FROM_SECTION, FROM_COMMAND_LINE };
 
+// The gap of the profile lan.
+#define LAN_GAP "0.12"
+#define LAN_GAP_TCP "0.3"  // a retransmission takes 0.2 s
+#define LAN_GAP_SERF "0.8" // an event can need three gossip rounds of 0.2 s
+
 enum { SERVICE_RESOURCES_MAX = 32 };
 
 struct raw_value {
     const struct option_def *setting;
     enum precedence rank;
-    char *group; // the section's group for FROM_SECTION, otherwise NULL
+    char *group; // the only group to which the value applies; NULL: all
     char *where; // origin and setting name, for error messages
     bool is_invalid;
     char *text;

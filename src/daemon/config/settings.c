@@ -22,22 +22,21 @@
 // A profile is a named set of defaults for a kind of network.
 static const struct {
     const char *profile, *setting, *value;
-    const char *tcp_value; // NULL: the same on every transport
 } profile_values[] = {
-    {"lan", "cycle", "5", NULL},
-    {"lan", "gap", "0.12", "0.3"}, // more over TCP, where a retransmission takes 0.2 s
-    {"metered", "lease", "longest", NULL},
-    {"metered", "keepalive", "30", NULL},
-    {"metered", "topics", "group", NULL},
-    {"minimal", "lease", "longest", NULL},
-    {"minimal", "keepalive", "120", NULL},
-    {"minimal", "topics", "members", NULL},
-    {"station", "keepalive", "120", NULL},
-    {"station", "topics", "none", NULL},
-    {"station", "never", "true", NULL},
-    {"quiet", "keepalive", "120", NULL},
-    {"quiet", "topics", "none", NULL},
-    {"quiet", "never", "true", NULL},
+    {"lan", "cycle", "5"},
+    // The gap of lan depends on the transport; see lan_gap().
+    {"metered", "lease", "longest"},
+    {"metered", "keepalive", "30"},
+    {"metered", "topics", "group"},
+    {"minimal", "lease", "longest"},
+    {"minimal", "keepalive", "120"},
+    {"minimal", "topics", "members"},
+    {"station", "keepalive", "120"},
+    {"station", "topics", "none"},
+    {"station", "never", "true"},
+    {"quiet", "keepalive", "120"},
+    {"quiet", "topics", "none"},
+    {"quiet", "never", "true"},
 };
 
 static bool is_tcp_url(const char *url)
@@ -59,21 +58,37 @@ static bool uses_tcp(const struct raw_values *raw_values)
     return uses;
 }
 
+static const char *lan_gap(const struct raw_values *raw_values)
+{
+    const char *url = raw_values_text(raw_values, "transport");
+    if (url != NULL && strncmp(url, "serf:", strlen("serf:")) == 0) {
+        return LAN_GAP_SERF;
+    }
+    return uses_tcp(raw_values) ? LAN_GAP_TCP : LAN_GAP;
+}
+
+static bool add_profile_value(struct raw_values *raw_values, const char *name, const char *value)
+{
+    return raw_values_add(raw_values, option_by_name(name), FROM_PROFILE, NULL, "--profile", value);
+}
+
 // Adds the values of the chosen profile, if any, with the lowest precedence. Returns false if out
 // of memory.
 static bool expand_profile(struct raw_values *raw_values)
 {
     const char *profile = raw_values_text(raw_values, "profile");
-    bool is_tcp = uses_tcp(raw_values);
-    for (size_t i = 0; profile != NULL && i < sizeof profile_values / sizeof *profile_values; i++) {
-        const char *value = is_tcp && profile_values[i].tcp_value != NULL
-                                ? profile_values[i].tcp_value
-                                : profile_values[i].value;
+    if (profile == NULL) {
+        return true;
+    }
+
+    for (size_t i = 0; i < sizeof profile_values / sizeof *profile_values; i++) {
         if (strcmp(profile_values[i].profile, profile) == 0 &&
-            !raw_values_add(raw_values, option_by_name(profile_values[i].setting), FROM_PROFILE,
-                            NULL, "--profile", value)) {
+            !add_profile_value(raw_values, profile_values[i].setting, profile_values[i].value)) {
             return false;
         }
+    }
+    if (strcmp(profile, "lan") == 0) {
+        return add_profile_value(raw_values, "gap", lan_gap(raw_values));
     }
     return true;
 }

@@ -2,6 +2,7 @@
 """Actors, leadership and locks in Python."""
 import json
 import re
+import socket
 import subprocess
 
 import manual
@@ -120,6 +121,12 @@ def profiles(world: World) -> None:
         for actor in (f"Actor({url!r}, profile='lan')", f"Actor(Link({url!r}, profile='lan'))"):
             one.expect(f"actor = {actor}; params = actor.params; actor.link.close(); [params.cycle, params.gap]",
                        expected)
+    serf = world.stack.enter_context(socket.create_server(("127.0.0.1", 0)))
+    url = f"serf://127.0.0.1:{serf.getsockname()[1]}"
+    for keyword, gap in (("", 0.8), ("lease=11.6", 0.8), ("gap=0.2", 0.2), ("cycle=2", 0.3), ("lease=1", 0.3)):
+        one.expect(f"actor = Actor({url!r}, profile='lan', {keyword}); gap = actor.params.gap; actor.link.close(); gap",
+                   gap)
+    one.expect_error(f"Actor({url!r}, profile='lan', gap=0.8, cycle=2)", "at least 3 gap")
     one.expect("""
         with Actor(URL, name="lan", profile="lan", gap=0.75) as actor:
             event = next(event for event in actor if isinstance(event, SteadyEvent))
