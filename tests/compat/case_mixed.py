@@ -67,9 +67,12 @@ def mixed_unicast(world: World) -> None:
 
 
 def mixed_encrypted(world: World) -> None:
-    """The same with a key, where each release must accept the other's packets."""
+    """The same with a key, where each release must accept the other's packets, and learns its labels from them."""
     world.start_broker()
-    play_mixed(world, *Site(world).key("7"))
+    play_mixed(world, *Site(world).key("7"), "--tag", "site=north")
+    for node in world.nodes:
+        labelled = {event["member"] for event in world.events("peer", node=node) if event["tags"] == {"site": "north"}}
+        check(len(labelled) == 3, f"{node.name} knows the labels of {labelled}")
 
 
 def mixed_voting(world: World) -> None:

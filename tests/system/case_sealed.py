@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: MIT
 """A group with a key: what others say in its channels changes nothing."""
+import json
 import random
 import secrets
 
 from api import ask
 from cases import case
 from clock import check, now
+from site_of_hosts import Site
 from world import NAMED, World
 
 
@@ -66,3 +68,29 @@ def sealed_and_not(world: World) -> None:
                has_none.said("sealed, and this node has no key"))
     done = world.run("--key-file", "/nowhere")
     check(done.returncode == 2 and "No such file" in done.stderr, done.stderr)
+
+
+@case(seconds=15, long_lease=True)
+def sealed_metadata_is_not_published(world: World) -> None:
+    """Members know each other's labels and addresses, but no topic shows them: neither the presence record, nor its
+    repetition for Home Assistant, nor the record of --events-to."""
+    bus = world.url
+    world.start_broker()
+    tap = world.tap()
+    key = Site(world).key("7")
+    options = ("--homeassistant", "--tag", "owner=SECRET", "--uuid", "SECRET", "--address", "192.0.2.77")
+    a, _ = world.group("ab", *key, *options)
+    piped_key = "bash", "-c", f'exec "$@" --key-file <(cat {key[1]})', "bash"  # it can be read only once
+    world.node("c", *options, "--events-to", world.url, url=bus, groups=["h"], prefix=piped_key)
+    wanted = "192.0.2.77", "SECRET", {"owner": "SECRET"}
+    world.wait("the metadata", 10, lambda: any((e["ip"], e["uuid"], e["tags"]) == wanted for e in world.events("peer", node=a)))
+
+    known = now()
+    for name in "abc":
+        topic = f"actor/@/{name}"
+        world.wait("a repeated record", 10, lambda topic=topic: [heard for heard in tap.on(topic) if heard.at > known + 5])
+        for heard in tap.on(topic):
+            fields = set(json.loads(heard.payload))
+            check({"incarnation", "groups"} <= fields and not fields & {"ip", "uuid", "tags", "addresses"}, heard)
+    shown = [heard for heard in list(tap.heard) if b"SECRET" in heard.payload or b"192.0.2.77" in heard.payload]
+    check(not shown, shown)

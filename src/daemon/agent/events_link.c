@@ -5,6 +5,7 @@
 #include "asyncactor/client.h"
 
 #include "daemon/base/log.h"
+#include "lib/private/agent_calls.h"
 
 #include "asyncactor/transport.h"
 
@@ -91,6 +92,9 @@ enum status events_link_open(struct events_link **result, struct agent *agent)
         }
         actor_link_config_set_log(config, settings->log_level, log_line, NULL);
         actor_link_config_set_announced(config, on_announced, link);
+        if (settings->is_encrypted) {
+            link_config_limit_record(config);
+        }
         error = actor_link_config_set_url(config, settings->events_to);
     }
     if (error == ACTOR_OK) {

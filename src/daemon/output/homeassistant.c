@@ -7,6 +7,7 @@
 #include "daemon/agent/module.h"
 #include "verdict_topic.h"
 
+#include "base/format/plain_record.h"
 #include "base/util/hash.h"
 #include "base/util/time_units.h"
 #include "daemon/agent/agent.h"
@@ -138,11 +139,18 @@ static void repeat_presence(uv_timer_t *timer)
     struct events_link *events = discovery->agent->events_link;
     struct actor_link *link = events_link_of(events, discovery->agent);
     const char *about = events != NULL ? events_link_about(events) : discovery->about;
+    if (about == NULL || !actor_link_is_up(link)) {
+        return;
+    }
+
+    char *record = discovery->agent->settings->is_encrypted ? plain_record(about) : strdup(about);
+    if (record == NULL) {
+        return;
+    }
     char topic[TOPIC_MAX_BYTES];
     snprintf(topic, sizeof topic, "%s/@/%s", actor_link_prefix(link), actor_link_name(link));
-    if (about != NULL && actor_link_is_up(link)) {
-        (void)actor_link_keep(link, topic, about, strlen(about), PRESENCE_TIMEOUT_S * NS_PER_S);
-    }
+    (void)actor_link_keep(link, topic, record, strlen(record), PRESENCE_TIMEOUT_S * NS_PER_S);
+    free(record);
 }
 
 static void on_announced(void *self, const char *about)

@@ -5,6 +5,7 @@
 #include "asyncactor/presence.h"
 #include "base/format/url.h"
 #include "base/os/endpoint.h"
+#include "lib/private/agent_calls.h"
 #include "lib/station/rules/station_rules.h"
 #include "transports/retry_pace.h"
 
@@ -555,6 +556,11 @@ void actor_link_config_set_agent(struct actor_link_config *config, bool is_agent
     if (config != NULL) {
         config->is_agent = is_agent;
     }
+}
+
+void link_config_limit_record(struct actor_link_config *config)
+{
+    config->limits_record = true;
 }
 
 void actor_link_config_set_announced(struct actor_link_config *config,

@@ -65,6 +65,7 @@ struct actor_link_config {
     bool wants_station, is_quiet;             // as set; either makes the node a station
     int64_t report_every_ns, alive_within_ns; // of a station; 0: not set
     bool is_agent;
+    bool limits_record; // even without a key
     int tag_count;
     struct tag tags[TAGS_MAX];
     const struct actor_transport_ops *ops; // NULL: the built-in transport for the scheme

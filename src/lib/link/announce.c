@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Announces this node's metadata, through the transport or in packets of the groups.
 #include "announce.h"
+#include "base/format/plain_record.h"
 #include "context.h"
 
 #include <errno.h>
 #include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
 // --- Announcements in packets (S6) ---------------------------------------------------------------
@@ -48,6 +50,23 @@ void announce_to_newcomer(struct actor_link *link)
 
 // --- Announcing ----------------------------------------------------------------------------------
 
+// The transport needs a record to report this node's departure, but does not encrypt it.
+static int announce_plain_part(struct actor_link *link, const char *about)
+{
+    char *record = plain_record(about);
+    if (record == NULL) {
+        return -ENOMEM;
+    }
+    int error = link->ops->announce(link->transport, record);
+    free(record);
+
+    // The packets omit what does not fit, and the user must learn of that.
+    if (error == 0 && strlen(about) > MESSAGE_MAX_BYTES) {
+        return -EMSGSIZE;
+    }
+    return error;
+}
+
 int announce_publish(void *context, const char *about)
 {
     struct actor_link *link = context;
@@ -57,9 +76,14 @@ int announce_publish(void *context, const char *about)
     if (link->announces_in_packets) {
         schedule_packets(&link->announcer, send_count(link), 0);
     }
-    // Send the metadata through the transport too, even if the link is encrypted: the transport
-    // needs it to report this node's departure.
-    return link->ops->announce != NULL ? link->ops->announce(link->transport, about) : 0;
+
+    if (link->ops->announce == NULL) {
+        return 0;
+    }
+    if (link->seal != NULL || link->config.limits_record) {
+        return announce_plain_part(link, about);
+    }
+    return link->ops->announce(link->transport, about);
 }
 
 static json_t *groups_of(const struct actor_link *link)
