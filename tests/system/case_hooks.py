@@ -6,6 +6,7 @@ import signal
 
 from cases import case
 from clock import ALLOWANCE, check, check_duration, deadline, now
+from ctl import ctl, start_agent
 from http_servers import Mute, Server
 from processes import ACTORD, Event, Node
 from webhook_server import Webhook
@@ -201,3 +202,23 @@ def role_webhook_is_not_held_up(world: World) -> None:
     busy.status = strict.status = 200
     world.wait("delivery", 10, lambda: busy.taken)
     check(len(strict.refused) == 1 and not strict.taken, f"refused {strict.refused}, and then took {strict.taken}")
+
+
+@case(seconds=8, long_lease=True)
+def url_without_scheme_keeps_its_secret(world: World) -> None:
+    """The log names the mistake, and only the host. A program with such a name runs once it exists, and keeps its output."""
+    options = ("--on", "alert,steady,join=127.0.0.1:9/SECRET", "--on", "alert,steady=hooks.d/note",
+               "--health", "me:SECRET@127.0.0.1:9/up?key=SECRET&a=1")
+    agent = start_agent(world, "a", *options, prefix=("env", "-C", str(world.dir)))
+    world.node("b", "--never")
+    for event in "steady", "join":
+        world.await_word(agent, f"hook on {event}: 127.0.0.1:9: .*https:// is missing")
+
+    (world.dir / "hooks.d").mkdir()
+    (world.dir / "hooks.d/note").symlink_to("/bin/cat")
+    done = ctl(agent, "notify", "--test")
+    check(done.returncode == 1 and (done.stdout + done.stderr).count("https:// is missing") == 1, done)
+    ctl(agent, "reload")
+    for event in "alert", "steady":
+        world.await_word(agent, f'"event": ?"{event}"')
+    check(not agent.said("SECRET"), agent.log)

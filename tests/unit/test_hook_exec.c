@@ -258,7 +258,7 @@ TEST(event_waits_until_file_descriptors_are_available)
 }
 
 static const struct {
-    const char *hook, *host; // NULL: a real command, or one whose failure the shell reports
+    const char *hook, *host; // NULL: a command, or a complete URL
 } words[] = {
     {"alert=ntfy.sh/SECRET?tpl=1&m={{.text}}", "ntfy.sh"},
     {"alert= ntfy/SECRET?tpl=1&", "ntfy"},
@@ -267,7 +267,19 @@ static const struct {
 #ifdef HAVE_CURL
     {"alert=https://ntfy.sh/SECRET?tpl=1&m={{.text}}", NULL},
 #endif
-    {"alert=ntfy.sh/SECRET?tpl=1", NULL},
+    {"alert=ntfy.sh/SECRET?tpl=1", "ntfy.sh"},
+    {"alert=ntfy.sh/SECRET \n", "ntfy.sh"},
+    {"alert=ntfy.sh/key=SECRET==", "ntfy.sh"},
+    {"alert=[2001:db8::1]/SECRET", "[2001:db8::1]"},
+    {"alert=localhost/SECRET", "localhost"},
+    {"alert=https//ntfy/SECRET", "https"},
+    {"alert=bin/later", NULL},
+    {"alert=A=b.c/d", NULL},
+    {"alert=hooks.d/$ACTOR_EVENT", NULL},
+    {"alert=hooks.d/note>>notes", NULL},
+    {"alert=hooks.d/*.sh", NULL},
+    {"alert=hooks.d/page-[12]", NULL},
+    {"alert=hooks.d/page-?", NULL},
     {"alert=curl ntfy.sh/SECRET?tpl=1&m=2", NULL},
     {"alert=hooks.d/page-?.sh&&hooks.d/second", NULL},
     {"alert=hooks.d/later&wait", NULL},
@@ -282,7 +294,7 @@ TEST(url_without_scheme_is_told_from_a_command, .loops = sizeof words / sizeof *
     ck_assert_int_eq(hook_action_is_bare_url(&hook.task), words[_i].host != NULL);
     if (words[_i].host != NULL) {
         const struct printable name = hook_receiver_name(&hook.task);
-        ck_assert_str_eq(name.text + strspn(name.text, " "), words[_i].host);
+        ck_assert_str_eq(name.text, words[_i].host);
     }
     hook_action_free(&hook.task);
 }

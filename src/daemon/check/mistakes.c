@@ -405,39 +405,15 @@ static bool group_has(const struct settings *settings, const char *group, const 
     return has;
 }
 
-// Whether a shell command is one word that begins like a host or a scheme, and is no program.
-static bool looks_like_url(const char *command)
-{
-    const char *word = command + strspn(command, " \t");
-    size_t len = strcspn(word, "/?");
-    if (!isalnum((unsigned char)word[0]) && !starts_with(word, "[:")) {
-        return false;
-    }
-    if (strpbrk(word, " \t\n") != NULL || strcspn(word, "<>|;&$=") < len) {
-        return false;
-    }
-
-    bool has_host = strcspn(word, ".:") < len || starts_with(word, "localhost/");
-    bool has_scheme = starts_with(word + len, "//");
-    return (has_host || has_scheme) && !path_has_program(word);
-}
-
 // The message quotes no more than the host, because the path of a webhook is often its secret.
 static void review_shell_command(const struct review *review, const char *where,
                                  const struct hook_action *task)
 {
-    char start[PRINTABLE_MAX_BYTES];
-    const char *command = hook_action_shell_command(task);
-    if (command == NULL || !looks_like_url(command)) {
-        return;
+    if (hook_action_is_bare_url(task)) {
+        diagnostics_add(review->warnings, where,
+                        "the action that begins with \"%s\" is a shell command, but " HOOK_BARE_URL,
+                        hook_receiver_name(task).text);
     }
-
-    url_hide_secrets(start, sizeof start, command);
-    start[strcspn(start, "/?")] = '\0';
-    diagnostics_add(review->warnings, where,
-                    "the action that begins with \"%s\" runs as a shell command, but there is no "
-                    "such program; if it is a URL, https:// is missing at its start",
-                    printable_text(start).text);
 }
 
 // Unlike a path that does not exist (preflight.c), these defects do not make a reload fail.

@@ -4,6 +4,7 @@
 #include "base/format/duration.h"
 #include "base/format/edit_distance.h"
 #include "base/format/url.h"
+#include "base/os/path.h"
 #include "base/util/hash.h"
 #include "base/util/time_units.h"
 #include "parts.h"
@@ -11,7 +12,9 @@
 
 #include "asyncactor/actor.h"
 
+#include <ctype.h>
 #include <jansson.h>
+#include <limits.h>
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -226,27 +229,82 @@ const char *hook_action_shell_command(const struct hook_action *task)
     return strcmp(words[0], "/bin/sh") == 0 && strcmp(words[1], "-c") == 0 ? words[2] : NULL;
 }
 
+// Copies the action's shell command without the blanks around it. Returns false unless the command
+// is a single word.
+static bool copy_only_word(const struct hook_action *task, char word[PATH_MAX])
+{
+    static const char blanks[] = " \t\r\n";
+    const char *command = hook_action_shell_command(task);
+    if (command == NULL) {
+        return false;
+    }
+
+    command += strspn(command, blanks);
+    const size_t len = strcspn(command, blanks);
+    snprintf(word, PATH_MAX, "%.*s", (int)len, command);
+    return command[len + strspn(command + len, blanks)] == '\0';
+}
+
+static bool has_form_of_url(const char *word)
+{
+    // A path such as ./notify or ~/notify begins with punctuation, and of the hosts only IPv6 does.
+    const bool is_ipv6 = word[0] == '[';
+    if (ispunct((unsigned char)word[0]) && !is_ipv6) {
+        return false;
+    }
+
+    // In a command, the shell's syntax comes before any question mark.
+    const size_t query = strcspn(word, "?");
+    if (strcspn(word + is_ipv6, "<>|;&$()'\"`\\*[") + is_ipv6 < query) {
+        return false;
+    }
+
+    // An equals sign before anything that belongs to a URL makes an assignment.
+    if (word[strcspn(word, "=.:/?")] == '=') {
+        return false;
+    }
+
+    // A question mark without a parameter is a wildcard.
+    if (word[query] == '?') {
+        return strchr(word + query, '=') != NULL;
+    }
+
+    const size_t first = strcspn(word, "/");
+    const bool has_host = strcspn(word, ".:") < first || strncmp(word, "localhost/", 10) == 0;
+    const bool has_damaged_scheme = strncmp(word + first, "//", 2) == 0;
+    return has_host || has_damaged_scheme;
+}
+
 bool hook_action_is_bare_url(const struct hook_action *task)
 {
-    const char *word = hook_action_shell_command(task);
-    if (word == NULL) {
+    char word[PATH_MAX];
+    if (!copy_only_word(task, word) || !has_form_of_url(word)) {
         return false;
     }
-    word += strspn(word, " \t");
-    if (word[0] == '/' || word[0] == '.') { // a path
-        return false;
+
+    // Unlike path_has_program(), the shell finds nothing in a directory that it may not search.
+    if (strchr(word, '/') != NULL) {
+        return access(word, F_OK) != 0;
     }
-    // In a real command, the shell's syntax comes before any question mark.
-    const char *query = word + strcspn(word, "?<>|;&$=()'\"`");
-    if (*query != '?' || strpbrk(word, " \t\n") != NULL) {
-        return false;
-    }
-    return strchr(query, '&') != NULL && strchr(query, '=') != NULL;
+    return !path_has_program(word);
+}
+
+// Returns the URL without its login, and up to the first of the characters `ends`.
+static struct printable bare_url_name(const struct hook_action *task, const char *ends)
+{
+    char word[PATH_MAX], name[PRINTABLE_MAX_BYTES];
+    copy_only_word(task, word);
+    url_hide_secrets(name, sizeof name, word);
+    name[strcspn(name, ends)] = '\0';
+    return printable_text(name);
 }
 
 struct printable hook_action_name(const struct hook_action *task)
 {
     char url[PRINTABLE_MAX_BYTES];
+    if (hook_action_is_bare_url(task)) {
+        return bare_url_name(task, "?#");
+    }
     if (task->words != NULL) {
         const char *command = hook_action_shell_command(task);
         return printable_text(command != NULL ? command : task->words[0]);
@@ -261,11 +319,11 @@ struct printable hook_action_name(const struct hook_action *task)
 
 struct printable hook_receiver_name(const struct hook_action *task)
 {
-    struct printable name = hook_action_name(task);
     if (hook_action_is_bare_url(task)) {
-        url_hide_secrets(name.text, sizeof name.text, hook_action_name(task).text);
-        name.text[strcspn(name.text, "/?")] = '\0';
+        return bare_url_name(task, "/?#");
     }
+
+    struct printable name = hook_action_name(task);
     for (char *host = strstr(name.text, "://"); host != NULL; host = strstr(host, "://")) {
         host += strlen("://");
         const char *login_end = memrchr(host, '@', strcspn(host, "/?# "));

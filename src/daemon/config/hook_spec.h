@@ -75,9 +75,11 @@ bool hook_action_equal(const struct hook_action *a, const struct hook_action *b)
 // Returns the command that the action passes to /bin/sh, or NULL for any other action.
 const char *hook_action_shell_command(const struct hook_action *task);
 
-// Whether the action is a shell command of one word, such as host/path?a=1&b=2. The shell would
-// start the first part in the background, take the second for an assignment, and report success.
+// Whether the action is a shell command that looks like a URL without a scheme, such as host/path,
+// and names no program at this moment. The shell would print the URL, whose path is often a secret.
 bool hook_action_is_bare_url(const struct hook_action *task);
+
+#define HOOK_BARE_URL "there is no such program; if it is a URL, https:// is missing at its start"
 
 // Returns a name for the log: the program, the shell command, or the URL without credentials, query
 // and fragment.

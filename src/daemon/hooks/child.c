@@ -54,7 +54,7 @@ static _Noreturn void exec_child(const struct child_options *options, int input_
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     dup2(input_fd, STDIN_FILENO);
     if (options->is_silent) {
-        dup2(input_fd, STDERR_FILENO); // /dev/null
+        dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
     }
     dup2(STDERR_FILENO, STDOUT_FILENO);
     descriptors_close_on_exec();

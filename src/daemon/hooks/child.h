@@ -15,7 +15,7 @@ struct child_options {
     char *const *words;       // NULL-terminated argv; the program is searched in PATH
     char *const *environment; // the complete environment, NULL-terminated
     const char *input;        // a line for standard input, or NULL
-    bool is_silent;           // discard all output; `input` must be NULL
+    bool is_silent;           // discard all output
     int64_t timeout_ms;       // time until the process group gets SIGTERM
     int64_t grace_ms;         // time from SIGTERM to SIGKILL
     const char *program;      // NULL: the first word

@@ -59,7 +59,9 @@ static void on_ended(void *context, const struct child_result *result)
     struct hook_exec *exec = context;
     exec->child = NULL;
     if (result->end != CHILD_EXITED || result->number != 0) {
-        log_hook(exec, ACTOR_LOG_WARNING, child_text(result).text);
+        const struct child_text outcome = child_text(result);
+        const bool is_bare_url = hook_action_is_bare_url(&current_hook(exec)->task);
+        log_hook(exec, ACTOR_LOG_WARNING, is_bare_url ? HOOK_BARE_URL : outcome.text);
         exec->is_interrupted |= exec->queue.is_shutting_down;
     }
     exec->next++;
@@ -76,6 +78,8 @@ static struct child_options child_options_of(const struct hook_exec *exec)
     const struct hook_action *action = &current_hook(exec)->task;
     struct child_options options = {
         .words = action->words, .timeout_ms = action->timeout_ns / NS_PER_MS, .grace_ms = GRACE_MS};
+    // The shell's complaint would show the URL's secret.
+    options.is_silent = hook_action_is_bare_url(action);
     if (exec->ends_ms > 0) {
         int64_t left_ms = (int64_t)(exec->ends_ms - uv_now(exec->retry.loop)) - SHUTDOWN_GRACE_MS;
         options.grace_ms = SHUTDOWN_GRACE_MS;

@@ -186,7 +186,7 @@ void notifier_send(struct notifier *notifier, const char *json, enum notifier_li
     } else if (is_outdated(notifier)) {
         error = HTTP_OUTDATED;
     } else if (hook_action_is_bare_url(&notifier->task)) {
-        error = "this looks like a URL, but https:// is missing at its start";
+        error = HOOK_BARE_URL; // after an & in the query, the shell would even report success
     } else if (notifier->task.words != NULL) {
         error = run_program(notifier, json);
     } else {
