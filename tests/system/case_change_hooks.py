@@ -33,20 +33,64 @@ def backlog_of_webhooks_outlasts_a_restart(world: World) -> None:
     world.start_broker()
     plain, mixed, new = Webhook(world, 403), Webhook(world, 503), Webhook(world)
     options = "--leave-after=0", f"--on=leave={plain.url}", f"--on=leave,steady={mixed.url}"
-    agent, names = start_keeper(world, *options, f"--on=leave={plain.url}/old"), [f"s{i}" for i in range(50)]
+    agent, names = start_keeper(world, *options), [f"s{i}" for i in range(50)]
     lose(world, agent, names)
     await_cause(world, agent, "notification-failing")
     check("SECRET" not in ctl(agent, "--json", "status").stdout + "".join(agent.log), "the URL's secret is shown")
     agent.terminate()
     agent.wait(5)
     plain.status = mixed.status = 200
-    agent = start_keeper(world, *options, f"--on=leave={new.url}", "--log=notice")
-    world.await_word(agent, "a hook was removed or replaced")
+    agent = start_keeper(world, *options, f"--on=leave={new.url}")
     lose(world, agent, ["last"])
     world.wait("the last leave", 30, lambda: all("last" in hook.members("leave") for hook in (plain, mixed, new)))
     check(sorted(plain.members("leave")) == sorted([*names, "last"]), f"{len(plain.taken)} leaves")
     check(mixed.members("leave") == plain.members("leave"), f"{len(mixed.members('leave'))} leaves, or another order")
     check(new.members("leave") == ["last"], "a new hook gets old leaves")
+
+
+@case(seconds=20, timing=TOLERANT, long_lease=True)
+def corrected_url_gets_the_backlog(world: World) -> None:
+    """At a reload or restart, a new URL gets what has waited for a removed hook. It gets nothing that waits for a hook
+    that stays, and a new program gets no old leaves."""
+    world.start_broker()
+    dead, first, second, third = Webhook(world, 404), Webhook(world), Webhook(world), Webhook(world)
+    conf, ran = world.dir / "conf", world.dir / "ran"
+    options = "-c", str(conf), "--leave-after=0", "--log=notice"
+    program = f"""exec = {{ "/bin/sh", "-c", 'echo $ACTOR_MEMBER >>{ran}' }}"""
+
+    def configure(*urls, more=()):
+        actions = [*(f'http = "{url}"' for url in urls), *more]
+        conf.write_text("".join(f"on {{ event = leave  {action} }}\n" for action in actions))
+
+    def expect(hook, names):
+        lose(world, agent, [names[-1]])
+        world.wait("the last leave", 15, lambda: names[-1] in hook.members("leave"))
+        check(hook.members("leave") == list(names), hook.members("leave"))
+
+    configure(f"{dead.url}1", f"{dead.url}2", first.url)
+    agent = start_keeper(world, *options)
+    expect(first, "v")
+    configure(second.url, f"{dead.url}2", more=[program])
+    ctl(agent, "reload")
+    world.await_word(agent, "a hook was removed or replaced .* passing them")
+    expect(second, "vw")
+
+    configure(third.url, f"{dead.url}2", more=[program])
+    ctl(agent, "reload")
+    expect(third, "x")
+
+    agent.terminate()
+    agent.wait(5)
+    first.taken.clear()
+    configure(first.url, f"{dead.url}3", more=[program])
+    agent = start_keeper(world, *options)
+    expect(first, "vwxy")
+    world.wait("the program", 5, lambda: "y" in lines(ran))
+    check("v" not in lines(ran), lines(ran))
+
+    configure(first.url)
+    ctl(agent, "reload")
+    world.await_word(agent, "a hook was removed or replaced .* dropping them")
 
 
 @case(seconds=15, timing=TOLERANT, long_lease=True)

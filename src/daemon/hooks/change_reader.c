@@ -10,13 +10,24 @@
 
 enum { SKIPS_MAX = 500 }; // of unwanted changes, before the loop gets its turn
 
-void change_reader_claim(struct change_reader *reader, uint64_t receiver)
+void change_reader_init(struct change_reader *reader, struct journal *journal, uint64_t receiver)
 {
+    *reader = (struct change_reader){.journal = journal};
     snprintf(reader->key, sizeof reader->key, "%016" PRIx64, receiver);
+    reader->position = journal_position(journal, reader->key);
+}
+
+void change_reader_claim(struct change_reader *reader)
+{
     const uint64_t stored = journal_claim(reader->journal, reader->key);
-    if (reader->position == 0) {
+    if (change_reader_is_new(reader)) {
         reader->position = stored;
     }
+}
+
+void change_reader_claim_replacement(struct change_reader *reader)
+{
+    reader->position = journal_claim_replacement(reader->journal, reader->key);
 }
 
 // Unseen names and this agent have no events.

@@ -6,10 +6,9 @@
 #include "daemon/journal/journal.h"
 #include "daemon/register/register_query.h"
 
-// Zero-initialize, and set the first two members.
 struct change_reader {
     struct journal *journal;
-    uint64_t events; // the mask of the receiver's hooks
+    uint64_t events; // the mask of the receiver's hooks, which the owner sets
     char key[JOURNAL_KEY_BYTES];
     uint64_t position; // behind `change`, if there is one
     bool has_change;
@@ -18,8 +17,19 @@ struct change_reader {
     struct name_cursor names;
 };
 
+void change_reader_init(struct change_reader *reader, struct journal *journal, uint64_t receiver);
+
+// Whether the receiver has no position yet.
+static inline bool change_reader_is_new(const struct change_reader *reader)
+{
+    return reader->position == 0;
+}
+
 // Call at the start and at each reload. A new receiver begins at the journal's end.
-void change_reader_claim(struct change_reader *reader, uint64_t receiver);
+void change_reader_claim(struct change_reader *reader);
+
+// The alternative for a new receiver; see journal_claim_replacement().
+void change_reader_claim_replacement(struct change_reader *reader);
 
 // With JOURNAL_FOUND, `change` is the oldest one that is not finished. After JOURNAL_LOST, further
 // calls yield the state of each name.

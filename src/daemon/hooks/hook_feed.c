@@ -275,20 +275,40 @@ static bool add_receiver(struct hook_feed *feed, struct receiver **old, int posi
     if (to == NULL) {
         return false;
     }
+    if (*kept == NULL) {
+        change_reader_init(&to->reader, feed->journal, key);
+    }
     *kept = to->next;
     to->next = NULL;
     to->feed = feed;
     to->key = key;
     to->number = position + 1;
-    to->reader.journal = feed->journal;
     to->reader.events = events_of(settings, key);
-    change_reader_claim(&to->reader, key);
     if (!set_route(to, &settings->hooks[position].task)) {
         free_receivers(to);
         return false;
     }
     *end = to;
     return true;
+}
+
+// A new URL is usually the correction of a removed one, so it takes over that backlog. A new
+// program begins at the end, because it might act on a leave that is long outdated.
+static void claim_positions(const struct hook_feed *feed)
+{
+    for (struct receiver *to = feed->receivers; to != NULL; to = to->next) {
+        if (to->route == BY_PROGRAM_QUEUE || !change_reader_is_new(&to->reader)) {
+            change_reader_claim(&to->reader);
+        }
+    }
+
+    // Only now does the journal know which receivers are removed.
+    for (struct receiver *to = feed->receivers; to != NULL; to = to->next) {
+        if (change_reader_is_new(&to->reader)) {
+            change_reader_claim_replacement(&to->reader);
+        }
+    }
+    journal_drop_unclaimed(feed->journal);
 }
 
 bool hook_feed_configure(struct hook_feed *feed)
@@ -306,7 +326,7 @@ bool hook_feed_configure(struct hook_feed *feed)
         }
     }
     free_receivers(old);
-    journal_drop_unclaimed(feed->journal);
+    claim_positions(feed);
     hook_feed_wake(feed);
     return has_memory;
 }

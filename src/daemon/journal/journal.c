@@ -21,6 +21,7 @@ enum {
 struct receiver {
     struct journal_receiver stored;
     bool is_claimed;
+    bool is_replaced; // a new receiver has taken over its backlog
 };
 
 struct journal {
@@ -208,17 +209,36 @@ static void store_position(struct journal *journal, struct receiver *receiver, u
     append(journal, &line, false);
 }
 
-uint64_t journal_claim(struct journal *journal, const char *key)
+// A new key begins at `start`.
+static uint64_t claim(struct journal *journal, const char *key, uint64_t start)
 {
     struct receiver *receiver = add_receiver(journal, key);
     if (receiver == NULL) {
-        return journal_end(journal);
+        return start;
     }
     if (receiver->stored.position == 0) {
-        store_position(journal, receiver, journal_end(journal));
+        store_position(journal, receiver, start);
     }
     receiver->is_claimed = true;
     return receiver->stored.position;
+}
+
+uint64_t journal_claim(struct journal *journal, const char *key)
+{
+    return claim(journal, key, journal_end(journal));
+}
+
+uint64_t journal_claim_replacement(struct journal *journal, const char *key)
+{
+    uint64_t oldest = journal_end(journal);
+    for (int i = 0; i < journal->receiver_count; i++) {
+        struct receiver *receiver = &journal->receivers[i];
+        if (!receiver->is_claimed) {
+            receiver->is_replaced = true;
+            oldest = MIN(oldest, receiver->stored.position);
+        }
+    }
+    return claim(journal, key, oldest);
 }
 
 uint64_t journal_position(struct journal *journal, const char *key)
@@ -236,15 +256,21 @@ void journal_commit(struct journal *journal, const char *key, uint64_t position)
     }
 }
 
-static void log_backlog(struct journal *journal, uint64_t position)
+static void log_backlog(struct journal *journal, const struct receiver *receiver)
 {
     struct journal_change change;
-    if (journal_read(journal, &position, &change) != JOURNAL_END) {
-        log_printf(ACTOR_LOG_NOTICE,
-                   "group %s: a hook was removed or replaced while joins or leaves waited for it "
-                   "-> dropping them (`actorctl outages` shows what has happened)",
-                   journal->group);
+    uint64_t position = receiver->stored.position;
+    if (journal_read(journal, &position, &change) == JOURNAL_END) {
+        return;
     }
+
+    const char *action = "dropping them (`actorctl outages` shows what has happened)";
+    if (receiver->is_replaced) {
+        action = "passing them to each new URL";
+    }
+    log_printf(ACTOR_LOG_NOTICE,
+               "group %s: a hook was removed or replaced while joins or leaves waited for it -> %s",
+               journal->group, action);
 }
 
 void journal_drop_unclaimed(struct journal *journal)
@@ -254,7 +280,7 @@ void journal_drop_unclaimed(struct journal *journal)
         if (receiver->is_claimed) {
             receiver->is_claimed = false;
         } else {
-            log_backlog(journal, receiver->stored.position);
+            log_backlog(journal, receiver);
             store_position(journal, receiver, 0);
             remove_receiver(journal, receiver);
         }

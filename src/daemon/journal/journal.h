@@ -48,6 +48,10 @@ enum journal_result journal_read(struct journal *journal, uint64_t *position,
 // Returns the receiver's position. A new key begins at the end.
 uint64_t journal_claim(struct journal *journal, const char *key);
 
+// Claims a new key, which begins at the oldest position of the receivers that are not claimed, or
+// else at the end. Call this after claiming all receivers that stay.
+uint64_t journal_claim_replacement(struct journal *journal, const char *key);
+
 // Returns the stored position, or 0 if there is none.
 uint64_t journal_position(struct journal *journal, const char *key);
 
