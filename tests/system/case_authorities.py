@@ -10,7 +10,7 @@ import subprocess
 from case_tls import Authority
 from cases import case
 from clock import Skip, check
-from http_servers import Server
+from http_servers import Handler, Server
 from processes import Node
 from world import World
 
@@ -38,6 +38,27 @@ class SecureServer(Server):
     @property
     def url(self) -> str:
         return super().url.replace("http:", "https:")
+
+
+class LastingHandler(Handler):
+    protocol_version = "HTTP/1.1"
+
+
+class ThriftyServer(SecureServer):
+    """Keeps each connection open, or else resumes sessions. `verified` counts the full handshakes that succeed."""
+
+    def __init__(self, world: World, authority: Authority, keeps_connections: bool) -> None:
+        super().__init__(world, authority)
+        self.verified = 0
+        if keeps_connections:
+            self.RequestHandlerClass = LastingHandler
+        else:
+            self.context.num_tickets = 2
+
+    def get_request(self):
+        connection, address = super().get_request()
+        self.verified += not connection.session_reused
+        return connection, address
 
 
 def with_mounts(*mounts: tuple[pathlib.Path, str]) -> tuple[str, ...]:
@@ -119,6 +140,24 @@ def https_check_follows_bundle(world: World) -> None:
     requests, goal = len(server.told), server.handshakes + 12
     world.wait("six more checks", 5, lambda: server.handshakes >= goal)
     check(len(server.told) == requests, "the removed authority is trusted again")
+
+
+@case(seconds=20, long_lease=True)
+def https_hook_drops_removed_authority(world: World) -> None:
+    """A webhook keeps its connection or TLS session, but only until its authority leaves the bundle or the folder."""
+    system = System(world)
+    removals = {"bundle": lambda: system.write_bundle("neither"),
+                "folder": lambda: next(system.folder.glob("*.0")).unlink()}
+    for source, remove in removals.items():
+        servers = [ThriftyServer(world, system.authorities[source], keeps) for keeps in (False, True)]
+        node = system.agent(source, *(f"--on=tag={server.url}" for server in servers))
+        world.wait("three requests", 4 * world.timing.turn_max, lambda s=servers: all(len(one.told) >= 3 for one in s))
+        check([server.verified for server in servers] == [1, 1], "a request repeats the whole handshake")
+        remove()
+        for server in servers:
+            world.wait("the refusal", 2 * world.timing.turn_max,
+                       lambda n=node, s=server: n.said(f":{s.server_address[1]}: .*{UNKNOWN}"))
+        node.terminate()
 
 
 @case(seconds=4, long_lease=True)

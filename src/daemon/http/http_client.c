@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <uv.h>
@@ -26,8 +27,9 @@ struct http_client {
     CURLM *multi;
     uv_loop_t *loop;
     uv_timer_t timer;
-    struct stat bundle;         // the file of certificate authorities, at the last request
+    struct stat bundle, folder; // of certificate authorities, at the last request
     uint64_t bundle_changed_ms; // the loop's time at which its last change was noticed, or 0
+    uint64_t trust_serial;      // counts the changes of both
 };
 
 struct watch {
@@ -39,6 +41,9 @@ struct watch {
 struct http_target {
     struct http_client *client;
     CURL *easy;
+    bool is_https;
+    CURLSH *verified;      // holds its connection and TLS sessions; NULL: none yet, or not https
+    uint64_t trust_serial; // the client's, when `verified` was created
     struct curl_slist *headers;
     size_t response_bytes;
     char body[RESPONSE_KEPT_BYTES + 1];
@@ -58,18 +63,34 @@ struct http_target {
 // the loop for about 100 ms, and libcurl keeps the result only if no folder is set. A connection
 // therefore uses one of the two, and a refused certificate is tried again with the other.
 
-// Returns the greatest age of a parsed bundle that still equals the file.
-static long bundle_age_s(struct http_client *client, const char *path)
+// Updates `last`, and returns whether it has described another state. A NULL path never changes.
+static bool has_changed(const char *path, struct stat *last)
 {
-    struct stat now = {0};
-    const struct stat *before = &client->bundle;
-    stat(path, &now);
-    bool is_same = now.st_ino == before->st_ino && now.st_ctim.tv_sec == before->st_ctim.tv_sec &&
-                   now.st_ctim.tv_nsec == before->st_ctim.tv_nsec;
-    if (!is_same && before->st_ino != 0) {
-        client->bundle_changed_ms = uv_now(client->loop);
+    const struct stat before = *last;
+    if (path == NULL || stat(path, last) != 0) {
+        *last = (struct stat){0};
     }
-    client->bundle = now;
+    return last->st_ino != before.st_ino || last->st_ctim.tv_sec != before.st_ctim.tv_sec ||
+           last->st_ctim.tv_nsec != before.st_ctim.tv_nsec;
+}
+
+static void note_changes(struct http_client *client, const char *bundle, const char *folder)
+{
+    const bool had_bundle = client->bundle.st_ino != 0;
+    if (has_changed(bundle, &client->bundle)) {
+        client->trust_serial++;
+        if (had_bundle) {
+            client->bundle_changed_ms = uv_now(client->loop);
+        }
+    }
+    if (has_changed(folder, &client->folder)) {
+        client->trust_serial++;
+    }
+}
+
+// Returns the greatest age of a parsed bundle that still equals the file.
+static long bundle_age_s(const struct http_client *client)
+{
     return (long)((uv_now(client->loop) - client->bundle_changed_ms) / 1000);
 }
 
@@ -83,14 +104,37 @@ static bool set_authorities(const struct http_target *target)
         curl_easy_getinfo(easy, CURLINFO_CAINFO, &bundle);
         curl_easy_getinfo(easy, CURLINFO_CAPATH, &folder);
     }
-    if (bundle != NULL) {
-        curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, bundle_age_s(target->client, bundle));
-    }
+    note_changes(target->client, bundle, folder);
+    curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, bundle_age_s(target->client));
 
     bool has_both = bundle != NULL && folder != NULL;
     curl_easy_setopt(easy, CURLOPT_CAINFO, has_both && target->uses_folder ? NULL : bundle);
     curl_easy_setopt(easy, CURLOPT_CAPATH, has_both && !target->uses_folder ? NULL : folder);
     return has_both;
+}
+
+// Neither an open connection nor a resumed session verifies the server again, so both end when the
+// authorities change. libcurl can discard them only with the share that holds them. Returns false
+// if out of memory.
+static bool drop_outdated_trust(struct http_target *target)
+{
+    if (target->verified != NULL && target->trust_serial == target->client->trust_serial) {
+        return true;
+    }
+
+    CURLSH *share = curl_share_init();
+    if (share == NULL ||
+        curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT) != CURLSHE_OK ||
+        curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_SSL_SESSION) != CURLSHE_OK) {
+        curl_share_cleanup(share);
+        return false;
+    }
+
+    curl_easy_setopt(target->easy, CURLOPT_SHARE, share);
+    curl_share_cleanup(target->verified);
+    target->verified = share;
+    target->trust_serial = target->client->trust_serial;
+    return true;
 }
 
 // Repeats a request with the other source, in the rest of its time. The server has received nothing
@@ -309,6 +353,7 @@ struct http_target *http_target_new(struct http_client *client, const char *url,
         return NULL;
     }
     target->client = client;
+    target->is_https = strncasecmp(url, "https:", strlen("https:")) == 0;
     target->on_response = on_response;
     target->context = context;
     target->timeout_ms = timeout_ms;
@@ -347,6 +392,7 @@ void http_target_free(struct http_target *target)
     if (target != NULL) {
         curl_multi_remove_handle(target->client->multi, target->easy);
         curl_easy_cleanup(target->easy);
+        curl_share_cleanup(target->verified);
         curl_slist_free_all(target->headers);
         free(target);
     }
@@ -359,6 +405,9 @@ bool http_target_send(struct http_target *target, const char *json)
     target->error[0] = '\0';
     target->first_error[0] = '\0';
     target->may_fall_back = set_authorities(target);
+    if (target->is_https && !drop_outdated_trust(target)) {
+        return false;
+    }
     curl_easy_setopt(target->easy, CURLOPT_TIMEOUT_MS, (long)target->timeout_ms);
     if (json != NULL && curl_easy_setopt(target->easy, CURLOPT_COPYPOSTFIELDS, json) != CURLE_OK) {
         return false;
