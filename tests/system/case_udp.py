@@ -1,19 +1,22 @@
 # SPDX-License-Identifier: MIT
 """Multicast on a LAN of several hosts: taking turns, and what befalls hosts, cables and switches."""
+import socket
+import threading
 from collections.abc import Sequence
 
 import case_faults
 import case_turns
 import referee
 from cases import case
-from clock import ALLOWANCE, check, check_duration, now
-from lan import Lan
+from clock import ALLOWANCE, check, check_duration, deadline, now, wait_until
+from lan import Host, Lan
 from processes import Event, Node
 from world import NAMED, TOLERANT, TURN, World
 
 IPV4 = "udp://239.255.77.77:7777?iface=eth0"
 IPV6 = "udp://[ff02::4d4d]:7777?iface=eth0"
 BY_ROUTE = "udp://239.255.77.77"
+GROUP = "239.255.77.77", 7777
 AT_ONCE = 0.5  # for ip(8) to run, the kernel to tell, and a look at the interfaces
 CARRIER = 2.0  # the same of a cable: the kernel tells once a second of all in the system
 
@@ -249,11 +252,11 @@ def split_udp(world: World) -> None:
 # --- A neighbouring group with the same name and another key ---------------------------------------
 
 
-def start_with_key(world: World, name: str, digit: str) -> Node:
+def start_with_key(world: World, name: str, digit: str, *options: str) -> Node:
     key = world.dir / f"{name}.key"
     key.touch(0o600)
     key.write_text(digit * 64)
-    return world.node(name, "--key-file", str(key))
+    return world.node(name, "--key-file", str(key), *options)
 
 
 @case(seconds=15, timing=TOLERANT, partitioned=True)
@@ -288,3 +291,105 @@ def other_key_does_not_hold_udp(world: World) -> None:
     world.await_event(TURN, 15, after=up.mono, node=start_with_key(world, "x", "1"))
     start_with_key(world, "b", "2")
     check("moving to eth1" in world.await_event("link-down", 10, node=a)["reason"], "another cause")
+
+
+# --- Replays, and the choice of the interface ------------------------------------------------------
+
+
+def open_multicast(world: World, host: Host, address: str) -> socket.socket:
+    """A socket in the host's network that sends and receives on the interface with that address."""
+    opened = []
+    host.inside(lambda: opened.append(socket.socket(socket.AF_INET, socket.SOCK_DGRAM)))
+    sock = world.stack.enter_context(opened[0])
+    sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    sock.bind(GROUP)
+    sock.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, socket.inet_aton(GROUP[0]) + socket.inet_aton(address))
+    sock.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, socket.inet_aton(address))
+    sock.settimeout(deadline(10))
+    return sock
+
+
+def start_two_networks(world: World) -> Lan:
+    """The hosts a and b share the LAN, and a second network on eth1."""
+    world.overlap_allowed = float("inf")
+    lan = start_lan(world, "ab", BY_ROUTE)
+    lan.host(1).ip(f"link add eth1 type veth peer name eth1 netns {lan.host(2).process.pid}")
+    for number in 1, 2:
+        lan.host(number).ip(f"address add 10.78.0.{number}/24 dev eth1", "link set eth1 up")
+    return lan
+
+
+def replay(world: World, lan: Lan, *addresses: str) -> None:
+    """Records the first packets of a process on b, and repeats them from these addresses of b until the case ends."""
+    recorder = open_multicast(world, lan.host(1), "10.77.0.1")
+    recorded = start_with_key(world, "b", "2")
+    packets = [recorder.recv(5000) for _ in range(3)]
+    recorded.terminate()
+    recorded.wait(5)
+    senders, has_ended = [open_multicast(world, lan.host(2), address) for address in addresses], threading.Event()
+
+    def repeat() -> None:
+        while not has_ended.is_set():
+            for sender in senders:
+                for packet in packets:
+                    sender.sendto(packet, GROUP)
+            wait_until(now() + 0.25)
+
+    thread = threading.Thread(target=repeat)
+    thread.start()
+    world.stack.callback(thread.join)
+    world.stack.callback(has_ended.set)
+
+
+def await_member(world: World, a: Node, iface: str) -> None:
+    """Starts b on that interface, where a must find it."""
+    world.urls["b"] = f"{BY_ROUTE}?iface={iface}"
+    start_with_key(world, "b", "2")
+    world.await_event("join", 10, node=a)
+
+
+@case(seconds=15, timing=TOLERANT, partitioned=True)
+def replay_does_not_hold_udp(world: World) -> None:
+    """A host that hears only replays on the interface of its route still moves to its group."""
+    replay(world, start_two_networks(world), "10.77.0.2")
+    a = start_with_key(world, "a", "2")
+    world.await_event(TURN, 15, node=a)
+    await_member(world, a, "eth1")
+
+
+@case(seconds=20, timing=TOLERANT, partitioned=True)
+def replay_does_not_capture_udp(world: World) -> None:
+    """A host that replays have attracted returns to its group, and then stays there."""
+    replay(world, start_two_networks(world), "10.78.0.2")
+    a = start_with_key(world, "a", "2")
+    world.await_event(TURN, 15, after=world.await_event("link-down", 10, node=a).mono, node=a)
+    await_member(world, a, "eth0")
+    world.await_event(TURN, 15, after=now() + 5, node=a)
+    check(len(world.events("link-down", 0, a)) == 2, "the node has moved again")
+
+
+@case(seconds=40, timing=TOLERANT, partitioned=True)
+def replays_move_ever_more_rarely_udp(world: World) -> None:
+    """Replays on both interfaces do not keep a lone host from leading."""
+    replay(world, start_two_networks(world), "10.77.0.2", "10.78.0.2")
+    a = start_with_key(world, "a", "2")
+    world.await_event(TURN, 30, after=world.await_event("link-up", 5, node=a).mono + 30, node=a)
+    moves = len(world.events("link-down", 0, a))
+    check(moves <= 7, f"{moves} moves")
+
+
+@case(seconds=20, timing=TOLERANT, partitioned=True)
+def handshake_on_another_link_settles_udp(world: World) -> None:
+    """A host with two transports, whose member is verified on the second, keeps the interface on which it hears it too."""
+    lan = start_two_networks(world)
+    lan.split({1}, {2})
+    second = "--link", "udp://239.255.77.78?iface=eth1"
+    a = start_with_key(world, "a", "2", *second)
+    world.urls["b"] = f"{BY_ROUTE}?iface=eth0"
+    start_with_key(world, "b", "2", *second)
+    world.await_event("join", 10, node=a)
+    lan.heal()
+    world.await_event(TURN, 15, after=now() + 5, node=a)
+    lan.host(1).ip("route replace default dev eth1")
+    world.await_event(TURN, 15, after=now() + 5, node=a)
+    check(not a.said("interface has changed"), a.log)

@@ -11,6 +11,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -20,6 +21,8 @@ enum {
     // part keeps two nodes from exchanging their interfaces.
     MOVE_DELAY_MS = 1200,
     MOVE_JITTER_MS = 400,
+    PROMPT_MOVES = 3,
+    DOUBLINGS_MAX = 6,
     PROBES = 4,
 };
 
@@ -135,6 +138,17 @@ static bool shows_member(const struct search *search, const struct arrival *a)
            !udp_is_own(&a->from);
 }
 
+// Packets on two interfaces that lead to no handshake, such as replays, would move the link back
+// and forth, and each move ends its roles.
+static uint64_t move_delay_ms(unsigned moves)
+{
+    const uint64_t delay_ms = MOVE_DELAY_MS + jitter_within_ms(MOVE_JITTER_MS);
+    if (moves < PROMPT_MOVES) {
+        return delay_ms;
+    }
+    return delay_ms << MIN(moves + 1 - PROMPT_MOVES, DOUBLINGS_MAX);
+}
+
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
     struct search *search = poll->data;
@@ -151,8 +165,8 @@ static void on_readable(uv_poll_t *poll, int status, int events)
         search->heard_index = a.index;
         search->heard = a.from;
         if (!uv_is_active((uv_handle_t *)&search->move_timer)) {
-            uv_timer_start(&search->move_timer, on_move_timer,
-                           MOVE_DELAY_MS + jitter_within_ms(MOVE_JITTER_MS), 0);
+            const uint64_t delay_ms = move_delay_ms(search->owner.moves);
+            uv_timer_start(&search->move_timer, on_move_timer, delay_ms, 0);
         }
     }
 }

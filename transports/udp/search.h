@@ -17,6 +17,7 @@ struct search_owner {
     const struct udp_endpoint *endpoint;
     struct channel_entry *const *groups;
     uint64_t *sent_bytes;
+    unsigned moves; // how many moves have not ended the search
     datagram_filter_fn *is_from_member;
     // A node at `member` has been heard on the usable interface `name`. May call search_close().
     void (*found)(struct actor_transport *transport, const char *name,

@@ -257,6 +257,7 @@ static const struct link_group_ops group_ops = {
     .gap_ns = gap_ns,
     .standing = standing,
     .is_steady = is_steady,
+    .is_current = sealed_is_current,
     .may_hand_over = may_hand_over,
     .step = step,
     .packet = receive_packet,

@@ -246,6 +246,12 @@ bool sealed_receive(struct actor *actor, const char *channel, struct received_pa
     return !is_probe(&link->message, &header) && is_fresh(actor, &time, &header, received);
 }
 
+bool sealed_is_current(const struct link_group *handle, const struct seal_header *header)
+{
+    const struct actor *actor = (const struct actor *)handle;
+    return actor->guard != NULL && guard_is_current(actor->guard, header);
+}
+
 bool sealed_release(struct actor *actor, struct received_packet *received)
 {
     struct guard_packet packet;

@@ -23,8 +23,9 @@ bool sealed_release(struct actor *actor, struct received_packet *received);
 // goes down. Call before the engine is told of the change.
 void sealed_link_changed(struct actor *actor, bool up);
 
-// The `step` and `deadline_ns` callbacks of struct link_group_ops.
+// The `step`, `deadline_ns` and `is_current` callbacks of struct link_group_ops.
 void sealed_on_input(struct link_group *handle, const struct input *input);
 int64_t sealed_deadline_ns(const struct link_group *handle);
+bool sealed_is_current(const struct link_group *handle, const struct seal_header *header);
 
 #endif

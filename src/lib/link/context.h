@@ -23,6 +23,8 @@
 #include <stdatomic.h>
 #include <uv.h>
 
+struct seal_header;
+
 // The callbacks through which the link drives a group. They are called from the event loop or from
 // link_run_deferred(), never while the results of an engine step are being applied.
 struct link_group_ops {
@@ -52,6 +54,8 @@ struct link_group_ops {
     // Returns what the group knows of a node that has, or had, a presence record.
     enum standing (*standing)(const struct link_group *handle, const char *node);
     bool (*is_steady)(const struct link_group *handle); // whether this node is the steady leader
+    // Whether an encrypted packet is a recent one of a process that has passed the handshake.
+    bool (*is_current)(const struct link_group *handle, const struct seal_header *header);
     // Reports that another node's metadata has changed.
     void (*peer_changed)(struct link_group *handle, const char *node);
     // Reports that the transport has gone up or down.

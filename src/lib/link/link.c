@@ -399,20 +399,30 @@ static bool on_has_role(void *context)
 
 static const struct transport_lease_ops lease_ops = {.lost = on_lost, .has_role = on_has_role};
 
-static bool on_key_test(void *context, const char *channel, const void *bytes, size_t len)
+static enum transport_sender on_key_test(void *context, const char *channel, const void *bytes,
+                                         size_t len)
 {
     const struct actor_link *link = context;
     if (link->seal == NULL) {
-        return !seal_is_encrypted(bytes, len);
+        return seal_is_encrypted(bytes, len) ? TRANSPORT_STRANGER : TRANSPORT_MEMBER;
     }
 
     const struct seal_context where = {link->config.prefix, channel};
     struct seal_header header;
     uint8_t packet[MESSAGE_MAX_BYTES];
     if (seal_decrypt(link->seal, &where, bytes, len, &header, packet, &len) != DROP_NONE) {
-        return false;
+        return TRANSPORT_STRANGER;
     }
-    return header.incarnation != link->nonce; // anybody can send this node's own packets back
+    // Anybody can send this node's own packets back.
+    if (header.incarnation == link->nonce) {
+        return TRANSPORT_STRANGER;
+    }
+
+    const struct link_group *handle = group_table_find(&link->group_table, channel);
+    if (handle != NULL && handle->ops->is_current(handle, &header)) {
+        return TRANSPORT_MEMBER;
+    }
+    return TRANSPORT_UNVERIFIED;
 }
 
 static void on_farewell(void *host, const char *name, uint64_t incarnation)

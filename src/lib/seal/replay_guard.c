@@ -290,6 +290,11 @@ static struct sender *sender_of(struct replay_guard *guard, const struct guard_t
     return unused;
 }
 
+static bool is_recent(const struct sender *sender, uint64_t counter)
+{
+    return counter >= sender->floor && counter > sender->overtaken;
+}
+
 // Records a packet counter, and returns false for a duplicate or a late packet (rule K2). A
 // reordered packet is accepted only briefly after a newer one (one to three times `limit_ns`), so
 // that an attacker cannot deliver a lost packet much later.
@@ -302,8 +307,7 @@ static bool is_unseen(struct sender *sender, const struct guard_time *time, uint
         sender->pending = sender->window.newest;
         sender->pending_ns = time->now_ns;
     }
-    return counter >= sender->floor && counter > sender->overtaken &&
-           replay_window_add(&sender->window, counter);
+    return is_recent(sender, counter) && replay_window_add(&sender->window, counter);
 }
 
 // --- Challenges ----------------------------------------------------------------------------------
@@ -334,6 +338,17 @@ bool guard_is_verifying(const struct replay_guard *guard, uint64_t incarnation)
     for (size_t i = 0; i < guard->count; i++) {
         if (guard->senders[i].incarnation == incarnation) {
             return !guard->senders[i].is_verified && !guard->senders[i].is_retired;
+        }
+    }
+    return false;
+}
+
+bool guard_is_current(const struct replay_guard *guard, const struct seal_header *header)
+{
+    for (size_t i = 0; i < guard->count; i++) {
+        const struct sender *sender = &guard->senders[i];
+        if (sender->incarnation == header->incarnation) {
+            return sender->is_verified && is_recent(sender, header->counter);
         }
     }
     return false;

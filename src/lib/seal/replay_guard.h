@@ -85,6 +85,10 @@ void guard_note_departure(struct replay_guard *guard, struct name name);
 // therefore keep this true only for the duration of one challenge.
 bool guard_is_verifying(const struct replay_guard *guard, uint64_t incarnation);
 
+// Whether the packet is among the latest of a verified process. Unlike guard_receive(), this
+// changes no state and admits a duplicate, which another transport may have delivered first.
+bool guard_is_current(const struct replay_guard *guard, const struct seal_header *header);
+
 // Whether the group has so many processes that its handshakes are slowed down (rule M5).
 bool guard_is_crowded(const struct replay_guard *guard);
 
