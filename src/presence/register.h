@@ -180,11 +180,13 @@ struct member_fields {
     // Rule T8: no event after the row's last one can be on the topic. member_events.c and
     // member_rows.c update the flag when the row gets another event.
     bool is_confirmed;
-    bool has_stored_events; // this agent's files have each event that it has published for the name
-    bool has_emitted_join;  // the last event that this agent has emitted for the name was a join
-    bool has_joined;        // the engine of this process has reported a join of the member
-    bool is_unheard;        // the member has not been heard since the last interruption
-    bool is_in_doubt;       // the engine is asking whether the member is alive (rule H4)
+    // This agent's files have each event that it has published for the name. member_upkeep.c sets
+    // the flag for a restored row.
+    bool has_stored_events;
+    bool has_emitted_join; // the last event that this agent has emitted for the name was a join
+    bool has_joined;       // the engine of this process has reported a join of the member
+    bool is_unheard;       // the member has not been heard since the last interruption
+    bool is_in_doubt;      // the engine is asking whether the member is alive (rule H4)
 
     // member_events.c. An interruption or another event claim clears both.
     bool is_claim_own; // this agent has made the row's event claim

@@ -130,6 +130,13 @@ void member_exchange_flush(struct member_register *m);
 int64_t member_exchange_run(struct member_register *m); // returns when to call it again
 void member_exchange_stop(struct member_register *m);
 
+// --- member_upkeep.c ---
+
+void upkeep_copy_sleep(struct member_register *m, struct register_entry *entry);
+void upkeep_correct_reason(struct member_register *m, struct register_entry *entry);
+void upkeep_drop_old(struct member_register *m);
+void upkeep_forget(struct member_register *m, struct register_entry *entry);
+
 // --- member_events.c ---
 
 // Forgets the open batch after an interruption, since the broker may have lost it.

@@ -6,7 +6,6 @@
 #include "member_parts.h"
 
 #include "base/util/time_units.h"
-#include "presence/state_topics.h"
 
 enum {
     EARLY_GAPS = 8, // another agent may observe the same change this much sooner
@@ -122,7 +121,7 @@ static void on_join(struct member_register *m, const struct member_input *in)
 }
 
 // A member's own `left` may arrive after it has expired. The leave stays one event, and
-// review_reason() corrects the row.
+// upkeep_correct_reason() corrects the row.
 static void on_late_left(struct member_register *m, struct register_entry *entry)
 {
     entry->observed.reason = entry->member.reason = NAME_LEFT;
@@ -179,17 +178,6 @@ static void on_leave(struct member_register *m, struct register_entry *entry,
     }
 }
 
-// Sleeping and waking change the row without an event.
-static void copy_sleep(struct member_register *m, struct register_entry *entry)
-{
-    if (!entry->observed.is_present || !name_is_joined(entry->row.state)) {
-        return;
-    }
-    if (entry->row.state != entry->observed.state) {
-        rows_copy_sleep(m, entry);
-    }
-}
-
 static void on_status(struct member_register *m, struct register_entry *entry,
                       const struct member_input *in)
 {
@@ -214,7 +202,7 @@ static void on_status(struct member_register *m, struct register_entry *entry,
     observed->seen_ms = now.ms;
     observed->for_s = (uint32_t)(MAX(in->back_by_ns - now.ns + NS_PER_S / 2, 0) / NS_PER_S);
     m->is_list_outdated = true;
-    copy_sleep(m, entry);
+    upkeep_copy_sleep(m, entry);
 }
 
 // --- Interruptions -------------------------------------------------------------------------------
@@ -278,13 +266,6 @@ static void check_hearing(struct member_register *m)
     FOR_ENTRIES (entry, &m->names) {
         grant_grace(m, entry, outage_ns);
     }
-}
-
-void member_register_hold_states(struct member_register *m)
-{
-    const int64_t hearing_ns = m->is_hearing ? MAX(m->facts.now.ns - m->resumed_ns, 0) : 0;
-    const bool may_return = hearing_ns < state_topics_return_ns(m->facts.leave_after_ns);
-    state_topics_hold_members(&m->names, may_return, m->facts.has_topic);
 }
 
 // Takes an unknown name in the broker's presence records as online, so that a dead one gets its
@@ -424,28 +405,6 @@ static void review_difference(struct member_register *m, struct register_entry *
     }
 }
 
-// Rule T1: a member's own `left` corrects the reason of an agent that has missed it.
-static void review_reason(struct member_register *m, struct register_entry *entry)
-{
-    const struct observation *observed = &entry->observed;
-    struct register_row row = entry->row;
-    if (observed->state != NAME_OFFLINE || observed->reason != NAME_LEFT) {
-        return;
-    }
-    if (row.state != NAME_OFFLINE || row.reason == NAME_LEFT || !entry->member.has_joined) {
-        return;
-    }
-    // The row is about a later absence.
-    const int64_t left_ms = observed->seen_ms + m->facts.gap_ns / NS_PER_MS;
-    if (entry->member.changed_ns != 0 || MAX(row.expired_serial, row.seen_ms) > left_ms) {
-        return;
-    }
-    row.reason = row.absences[0].reason = NAME_LEFT;
-    row.serial++;
-    rows_set(m, entry, row);
-    rows_share(m, entry, agents_response_ns(m));
-}
-
 // Rule T1: the agents change the state in the order of their agent ranks. Returns when to look
 // again.
 static int64_t review_change(struct member_register *m, struct register_entry *entry)
@@ -462,27 +421,6 @@ static int64_t review_change(struct member_register *m, struct register_entry *e
     return REGISTER_NEVER;
 }
 
-// Rule R9: drops the names that have been offline for the time `forget`. A caller that keeps no
-// missing names needs no tombstone either. The serial stays, because another agent may keep the
-// name for longer.
-static void drop_old(struct member_register *m)
-{
-    struct name_register *names = &m->names;
-    FOR_ENTRIES (entry, names) {
-        if (!register_is_outdated(names, entry, m->facts.now.ns, m->facts.forget_ns)) {
-            continue;
-        }
-        if (m->facts.forget_ns == 0) {
-            register_remove(names, entry);
-        } else {
-            struct register_row row = entry->row;
-            row.state = NAME_FORGOTTEN;
-            register_note_dropped(names, entry);
-            rows_set(m, entry, row);
-        }
-    }
-}
-
 // Returns when to look again.
 static int64_t review(struct member_register *m, struct register_entry *entry)
 {
@@ -490,8 +428,8 @@ static int64_t review(struct member_register *m, struct register_entry *entry)
         member_sleep_review(m, entry);
         return review_pending_leave(m, entry);
     }
-    copy_sleep(m, entry);
-    review_reason(m, entry);
+    upkeep_copy_sleep(m, entry);
+    upkeep_correct_reason(m, entry);
     review_difference(m, entry);
     return REGISTER_NEVER;
 }
@@ -507,7 +445,7 @@ static int64_t on_timer(struct member_register *m)
             end_start(m);
         }
         m->is_complete |= has_complete_rows(m);
-        drop_old(m); // the writer that clears the state topics is known by now
+        upkeep_drop_old(m); // the writer that clears the state topics is known by now
     }
     agents_update_rank(m);
     FOR_ENTRIES (entry, &m->names) {
@@ -562,35 +500,6 @@ static void on_stop(struct member_register *m, const struct member_input *in)
     member_exchange_stop(m);
 }
 
-static void on_forget(struct member_register *m, struct register_entry *entry)
-{
-    if (rows_forget(m, entry)) {
-        register_mark_pending(&m->names, entry, PENDING_ROW);
-        member_exchange_flush(m);
-        member_exchange_reset_interval(m); // the row may get lost
-    }
-}
-
-// A row of a release up to 0.7.0 has a serial that only its own agent has counted, and only the
-// time of the last event.
-void member_register_resume(struct member_register *m)
-{
-    FOR_ENTRIES (entry, &m->names) {
-        struct register_row *row = &entry->row;
-        row->serial = MAX(row->serial, row->since_ms);
-        if (row->topic.count == 0 && row->event_ms != 0 && row->state != NAME_UNKNOWN) {
-            row->topic.made_ms = row->event_ms;
-            row->topic.count = 1;
-            row->topic.is_join = name_is_joined(row->state);
-            row->topic.is_doubted = row->is_doubted;
-        }
-        row->event_ms = 0;
-        row->is_doubted = false;
-        topic_normalize(&row->topic);
-        entry->member.has_stored_events = row->topic.made_ms != 0;
-    }
-}
-
 int64_t member_register_step(struct member_register *m, const struct member_input *in)
 {
     struct name_register *names = &m->names;
@@ -623,7 +532,7 @@ int64_t member_register_step(struct member_register *m, const struct member_inpu
         break;
     case MEMBER_INPUT_FORGET:
         if (entry != NULL) {
-            on_forget(m, entry);
+            upkeep_forget(m, entry);
         }
         break;
     case MEMBER_INPUT_TELL:
