@@ -77,7 +77,7 @@ void member_absence_merge(const struct member_register *m, const struct register
     }
 }
 
-bool member_absence_is_news(const struct register_row *row, const struct register_row *other)
+bool member_absence_knows_more(const struct register_row *row, const struct register_row *other)
 {
     struct register_row taught = *other;
     absences_merge(&taught, row, false);

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MIT
-// The other agents of the group: the agent rank, which orders who acts first (rule T4), and who
-// writes a retained topic (rule T9).
+// Decides the order in which the agents of a group act, and how long each waits for those before it
+// (rule T4). It also decides which agent writes a retained topic (rule T9).
+//
+// No messages settle that order. Each agent derives it from the agents that it has as present, and
+// from their "traits": the bits in each of their messages that show what they can do.
 #include "member_parts.h"
 
 enum {
-    MEMBERS_PER_GAP = 32, // each so many members add a gap to the unit of the waits, as in rule M5
+    MEMBERS_PER_GAP = 32, // the unit of the waits grows by a gap for so many members (rule M5)
     RANK_GAPS = 2,        // an agent's time to observe a change, publish it and send the row
     FULL_RANKS = 3,       // only so many agent ranks add RANK_GAPS; each further one adds one step
     STEPS_PER_GAP = 4,
@@ -12,13 +15,16 @@ enum {
 
 // The classes of rule T4. An agent of a lower class acts first.
 enum agent_class {
-    CLASS_READY,   // the agent publishes, and its own join is on the topic
-    CLASS_NEW,     // the agent's join is not on the topic, so it may lack rows, or be unknown
-    CLASS_FAILING, // the agent cannot publish at present
-    CLASS_OBSERVER,
+    CLASS_READY,    // the agent publishes, and its own join is on the topic
+    CLASS_NEW,      // the agent's join is not on the topic, so it may lack rows, or be unknown
+    CLASS_FAILING,  // the agent cannot publish at present
+    CLASS_OBSERVER, // the agent only listens, so the others do not know of it
     CLASS_WITHOUT_TOPIC,
     CLASSES,
 };
+
+// The tiers of rule T9. Within a tier, the writers are ordered by their class.
+enum { TIER_STATIONS_PUBLISHER, TIER_STATION_AGENT, TIER_OTHER };
 
 unsigned agents_own_traits(const struct member_register *m)
 {
@@ -26,6 +32,8 @@ unsigned agents_own_traits(const struct member_register *m)
     if (!m->facts.has_topic) {
         return traits;
     }
+
+    // Rule T4: an agent that cannot publish lets the others go first.
     if (m->events.is_failing || !m->facts.is_connected) {
         traits |= TRAIT_FAILING;
     }
@@ -38,11 +46,16 @@ bool agents_is_peer(const struct member_register *m, const struct register_entry
     if ((entry->row.traits & trait) == 0 || is_self(m, entry)) {
         return false;
     }
+    // An agent that sleeps or has left cannot act.
     if (entry->observed.state != NAME_ONLINE) {
         return false;
     }
-    // Rule R2: a stopping broker sends all wills, which would make each agent the first.
-    return entry->observed.is_present || m->facts.acked_request_ns < entry->member.left_ns;
+    if (entry->observed.is_present) {
+        return true;
+    }
+    // Rule R2: a stopping broker sends all wills, which would make each agent the first. A lost
+    // agent therefore counts until the broker has acknowledged a later request.
+    return m->facts.acked_request_ns < entry->member.left_ns;
 }
 
 bool agents_has_peer(const struct member_register *m, unsigned trait)
@@ -61,6 +74,7 @@ bool agents_is_unheard_publisher(const struct member_register *m,
     if ((entry->row.traits & TRAIT_TOPIC) == 0 || is_self(m, entry)) {
         return false;
     }
+    // Rule R9: a forgotten agent is not expected back, so nothing waits for it.
     return entry->member.is_unheard && entry->row.state != NAME_FORGOTTEN;
 }
 
@@ -74,7 +88,7 @@ bool agents_has_unheard_publisher(const struct member_register *m)
     return false;
 }
 
-// `entry` is NULL for an observer.
+// Returns the agent's class by rule T4. `entry` is NULL for an observer.
 static int class_of(const struct register_entry *entry, unsigned traits)
 {
     if ((traits & TRAIT_TOPIC) == 0) {
@@ -89,14 +103,17 @@ static int class_of(const struct register_entry *entry, unsigned traits)
     return entry->row.topic.is_join ? CLASS_READY : CLASS_NEW;
 }
 
-// A station agent comes first as a writer, because its summary counts the stations.
+// Rule T9: returns a number by which the writers of a retained topic are ordered. Station agents
+// come first, because their summary counts the stations.
 static int writer_class_of(const struct register_entry *entry, unsigned traits)
 {
     if ((traits & TRAIT_PUBLISHES_STATIONS) != 0) {
-        return 0;
+        return TIER_STATIONS_PUBLISHER * CLASSES;
     }
-    const int tier = (traits & TRAIT_STATIONS) != 0 ? 1 : 2;
-    return tier * CLASSES + class_of(entry, traits);
+    if ((traits & TRAIT_STATIONS) != 0) {
+        return TIER_STATION_AGENT * CLASSES + class_of(entry, traits);
+    }
+    return TIER_OTHER * CLASSES + class_of(entry, traits);
 }
 
 // Counts the agents with that trait that come before this one: by class, and then by name.
@@ -108,12 +125,22 @@ static int count_before(const struct member_register *m, unsigned trait,
         own = register_find(&m->names, m->facts.self);
     }
     const unsigned traits = agents_own_traits(m);
-    const int own_class = (traits & trait) != 0 ? classify(own, traits) : INT16_MAX;
+    int own_class = INT16_MAX; // without the trait, this agent comes after all that have it
+    if ((traits & trait) != 0) {
+        own_class = classify(own, traits);
+    }
+
     int count = 0;
     FOR_ENTRIES (entry, &m->names) {
-        if (agents_is_peer(m, entry, trait)) {
-            const int order = classify(entry, entry->row.traits) - own_class;
-            count += order < 0 || (order == 0 && strcmp(entry->name, m->facts.self) < 0);
+        if (!agents_is_peer(m, entry, trait)) {
+            continue;
+        }
+        int order = classify(entry, entry->row.traits) - own_class;
+        if (order == 0) {
+            order = strcmp(entry->name, m->facts.self);
+        }
+        if (order < 0) {
+            count++;
         }
     }
     return count;
@@ -129,21 +156,25 @@ int64_t agents_gap_ns(const struct member_register *m)
     return m->facts.gap_ns * (1 + m->facts.members / MEMBERS_PER_GAP);
 }
 
-int64_t agents_due_ns(const struct member_register *m, int agent_rank, int64_t since_ns)
+int64_t agents_due_ns(const struct member_register *m, int64_t since_ns)
 {
-    if (agent_rank == 0) {
-        return MAX(since_ns, m->caught_up_ns);
+    // Rule T4: after an interruption, the others' rows and traits must arrive first.
+    const int64_t ready_ns = MAX(since_ns, m->caught_up_ns);
+    if (m->agent_rank == 0) {
+        return ready_ns;
     }
-    // The wait begins again at another agent's progress, so that agent gets its time for each
-    // change.
-    const int64_t begin_ns = MAX(MAX(since_ns, m->caught_up_ns), m->peer_progress_ns);
-    const int steps =
-        MIN(agent_rank, FULL_RANKS) * RANK_GAPS * STEPS_PER_GAP + MAX(agent_rank - FULL_RANKS, 0);
+
+    // Rule T4: the wait begins again at another agent's progress, so that agent gets its time for
+    // each change.
+    const int64_t begin_ns = MAX(ready_ns, m->peer_progress_ns);
+    const int full_ranks = MIN(m->agent_rank, FULL_RANKS);
+    const int steps = full_ranks * RANK_GAPS * STEPS_PER_GAP + (m->agent_rank - full_ranks);
     return begin_ns + steps * agents_gap_ns(m) / STEPS_PER_GAP;
 }
 
 int64_t agents_response_ns(const struct member_register *m)
 {
+    // Rule T6: the first agent responds at once, which normally spares the others their responses.
     if (m->agent_rank == 0) {
         return 0;
     }
@@ -152,6 +183,7 @@ int64_t agents_response_ns(const struct member_register *m)
 
 bool member_register_is_writer(const struct member_register *m, enum agent_trait trait)
 {
+    // Rule T9: until this agent has caught up, it may not know of the agents before it.
     if (!m->is_hearing || m->facts.now.ns < m->caught_up_ns) {
         return false;
     }

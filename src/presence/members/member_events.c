@@ -49,7 +49,7 @@ void member_events_interrupt(struct member_register *m)
 
 static void claim_event(struct member_register *m, struct register_entry *entry, bool is_join)
 {
-    rows_adopt(m, entry);
+    rows_apply_change(m, entry);
     struct topic_end topic = entry->row.topic;
     topic.claim = (struct event_claim){.id = member_register_new_id(m),
                                        .made_ms = topic_next_ms(&topic, m->facts.now.ms),
@@ -174,11 +174,11 @@ static void advance(struct member_register *m, struct round *round, struct regis
     const bool has_claim = entry->row.topic.claim.id != 0;
     int64_t due_ns;
     if (!has_claim) {
-        due_ns = agents_due_ns(m, round->agent_rank, change->time.ns);
+        due_ns = agents_due_ns(m, change->time.ns);
     } else if (entry->member.is_claim_own) {
         due_ns = claimant_due_ns(m, entry);
     } else {
-        due_ns = agents_due_ns(m, round->agent_rank, entry->member.claimed_ns);
+        due_ns = agents_due_ns(m, entry->member.claimed_ns);
     }
     if (due_ns > m->facts.now.ns || round->room == 0) {
         round->next_ns = MIN(round->next_ns, due_ns);

@@ -175,7 +175,7 @@ static void on_row(struct member_register *m, const uint8_t *bytes, size_t len)
         }
         wire.row.traits = 0;
     }
-    rows_take(m, &wire);
+    rows_receive(m, &wire);
 }
 
 // An agent that catches up waits for the rest, and so do those with the same pending rows.
@@ -197,7 +197,7 @@ void member_exchange_receive(struct member_register *m, const char *sender, cons
         return;
     }
     // The message may come before the engine knows its sender.
-    struct register_entry *agent = rows_admit(m, sender);
+    struct register_entry *agent = rows_find_or_add(m, sender);
     if (agent != NULL) {
         rows_set_traits(m, agent, (unsigned)be_load(message + PREFIX_BYTES, TRAITS_BYTES));
     }

@@ -15,7 +15,8 @@ static inline bool is_self(const struct member_register *m, const struct registe
     return strcmp(entry->name, m->facts.self) == 0;
 }
 
-// Whether the member is joined but not present, so that it leaves at its deadline.
+// Whether the member still counts as joined although the engine does not have it, so that it leaves
+// at its deadline.
 static inline bool is_leave_pending(const struct register_entry *entry)
 {
     return name_is_joined(entry->observed.state) && !entry->observed.is_present;
@@ -23,6 +24,7 @@ static inline bool is_leave_pending(const struct register_entry *entry)
 
 // --- member_agents.c ---
 
+// Returns this agent's bits of enum agent_trait.
 unsigned agents_own_traits(const struct member_register *m);
 
 // Whether the entry is another agent that is present and has that trait.
@@ -31,7 +33,7 @@ bool agents_is_peer(const struct member_register *m, const struct register_entry
 bool agents_has_peer(const struct member_register *m, unsigned trait);
 
 // Whether the entry is another agent that may have published during this one's last interruption,
-// and has not been heard since.
+// and from which no message has arrived since.
 bool agents_is_unheard_publisher(const struct member_register *m,
                                  const struct register_entry *entry);
 bool agents_has_unheard_publisher(const struct member_register *m);
@@ -42,15 +44,15 @@ void agents_update_rank(struct member_register *m);
 // Returns the unit of an agent's waits for the others: a gap, which is multiplied in a large group.
 int64_t agents_gap_ns(const struct member_register *m);
 
-// Returns when an agent with that agent rank acts on what it has known since `since_ns`.
-int64_t agents_due_ns(const struct member_register *m, int agent_rank, int64_t since_ns);
+// Returns when this agent, by its agent rank, acts on what it has known since `since_ns`.
+int64_t agents_due_ns(const struct member_register *m, int64_t since_ns);
 
 // Returns how long this agent delays a response, so that the agents before it can respond first.
 int64_t agents_response_ns(const struct member_register *m);
 
 // --- member_absence.c ---
 
-// Begins or ends an absence in the entry's row for the change of rows_submit(), if there is one.
+// Begins or ends an absence in the entry's row for its queued change, if there is one.
 void member_absence_note(const struct member_register *m, struct register_entry *entry);
 
 // Sets the absences of `row`, which has the merged state of the entry's row and `other`.
@@ -58,7 +60,7 @@ void member_absence_merge(const struct member_register *m, const struct register
                           const struct register_row *other, struct register_row *row);
 
 // Whether `row`, which has the same state as `other`, knows more about the absences.
-bool member_absence_is_news(const struct register_row *row, const struct register_row *other);
+bool member_absence_knows_more(const struct register_row *row, const struct register_row *other);
 
 // --- member_sleep.c ---
 
@@ -75,6 +77,7 @@ bool member_sleep_learn(struct member_register *m, struct register_entry *entry,
 
 // --- member_rows.c ---
 
+// These replace the row, or a part of it, and drop a queued change that the new row covers.
 void rows_set(struct member_register *m, struct register_entry *entry, struct register_row row);
 void rows_set_topic(struct member_register *m, struct register_entry *entry,
                     struct topic_end topic);
@@ -85,19 +88,21 @@ void rows_set_traits(struct member_register *m, struct register_entry *entry, un
 void rows_share(struct member_register *m, const struct register_entry *entry, int64_t wait_ns);
 
 // Returns the entry of a name from another agent's message, or NULL if there is no room.
-struct register_entry *rows_admit(struct member_register *m, const char *name);
+struct register_entry *rows_find_or_add(struct member_register *m, const char *name);
 
 // Merges the row of another agent.
-void rows_take(struct member_register *m, const struct wire_row *wire);
+void rows_receive(struct member_register *m, const struct wire_row *wire);
 
-// Notes that the observation has changed, unless the row and the event topic will have the change
+// Queues the observed join or leave for the row and for the event topic, unless they will have it
 // anyway.
-void rows_submit(struct member_register *m, struct register_entry *entry, enum name_reason reason);
-// Whether the row and the event topic will match the observation once the noted changes are made.
+void rows_queue_change(struct member_register *m, struct register_entry *entry,
+                       enum name_reason reason);
+
+// Whether the row and the event topic will match the observation once the queued changes are made.
 bool rows_will_agree(const struct member_register *m, const struct register_entry *entry);
 
-// Writes the change of rows_submit() into the row, if there is one.
-void rows_adopt(struct member_register *m, struct register_entry *entry);
+// Writes the queued change into the row's state, if there is one.
+void rows_apply_change(struct member_register *m, struct register_entry *entry);
 
 // Writes the observed sleep or waking into the row. Neither is an event.
 void rows_copy_sleep(struct member_register *m, struct register_entry *entry);
@@ -115,6 +120,7 @@ bool changes_is_covered(const struct register_entry *entry, const struct observe
 
 // --- member_exchange.c ---
 
+// Handles an application message. Ignores one that is not about the rows of members.
 void member_exchange_receive(struct member_register *m, const char *sender, const uint8_t *message,
                              size_t len);
 
@@ -132,9 +138,16 @@ void member_exchange_stop(struct member_register *m);
 
 // --- member_upkeep.c ---
 
+// Writes a present member's sleep or waking into the row, if the row lacks it.
 void upkeep_copy_sleep(struct member_register *m, struct register_entry *entry);
+
+// Rule T1: corrects the row of an agent that has missed the member's own `left`.
 void upkeep_correct_reason(struct member_register *m, struct register_entry *entry);
+
+// Rule R9: drops the names that have been offline for the time `forget`.
 void upkeep_drop_old(struct member_register *m);
+
+// Removes the name on all agents, if it is offline.
 void upkeep_forget(struct member_register *m, struct register_entry *entry);
 
 // --- member_events.c ---

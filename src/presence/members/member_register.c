@@ -44,7 +44,7 @@ static void submit(struct member_register *m, struct register_entry *entry)
     if (name_is_joined(entry->observed.state) && entry->row.state == NAME_OFFLINE) {
         reason = NAME_RETURNED;
     }
-    rows_submit(m, entry, reason);
+    rows_queue_change(m, entry, reason);
 }
 
 static void emit(struct member_register *m, struct register_entry *entry)
@@ -257,7 +257,7 @@ static void check_hearing(struct member_register *m)
     const int64_t outage_ns = now_ns - m->names.heard_ns;
     m->names.heard_ns = now_ns;
     if (m->is_hearing) {
-        m->thawed_ns = now_ns;
+        m->stall_ended_ns = now_ns;
     }
     m->is_hearing = true;
     m->resumed_ns = now_ns;
@@ -397,7 +397,7 @@ static void review_difference(struct member_register *m, struct register_entry *
     } else if (!is_joined) {
         // A join is contradicted only once the member has had a timeout in which to be heard.
         if (age_ns >= timeout_of(m, entry) + entry->row.for_s * NS_PER_S) {
-            rows_submit(m, entry, correction_reason(entry));
+            rows_queue_change(m, entry, correction_reason(entry));
         }
     } else if (is_self(m, entry) || entry->member.heard_ns > entry->member.differs_ns + gap_ns) {
         // A leave is contradicted only if the member was heard afterwards.
@@ -412,11 +412,11 @@ static int64_t review_change(struct member_register *m, struct register_entry *e
     if (entry->member.changed_ns == 0) {
         return REGISTER_NEVER;
     }
-    const int64_t due_ns = agents_due_ns(m, m->agent_rank, entry->member.changed_ns);
+    const int64_t due_ns = agents_due_ns(m, entry->member.changed_ns);
     if (m->facts.now.ns < due_ns && !m->facts.is_observer) {
         return due_ns;
     }
-    rows_adopt(m, entry);
+    rows_apply_change(m, entry);
     rows_share(m, entry, 0);
     return REGISTER_NEVER;
 }
@@ -492,7 +492,7 @@ static void on_stop(struct member_register *m, const struct member_input *in)
     }
     agents_update_rank(m);
     FOR_ENTRIES (entry, &m->names) {
-        rows_adopt(m, entry);
+        rows_apply_change(m, entry);
     }
     if (m->facts.has_topic) {
         member_events_stop(m);

@@ -4,7 +4,7 @@
 // outage of the broker or of this agent. This state machine passes on only those that a subscriber
 // can trust, synchronizes the agents' rows, and publishes what the event topic lacks.
 //
-// Rules R1, R2 and T1 to T9 apply, and the terms of that page. register.h explains the entries.
+// Rules R1 to R3 and T1 to T9 apply, and the terms of that page. register.h explains the entries.
 #ifndef PRESENCE_MEMBERS_MEMBER_REGISTER_H
 #define PRESENCE_MEMBERS_MEMBER_REGISTER_H
 
@@ -45,7 +45,7 @@ struct member_facts {
     // Rule R2: when the last packet was sent that the broker has acknowledged, which shows that the
     // broker still ran after that time; now, if no acknowledgement is needed.
     int64_t acked_request_ns;
-    int64_t timeout_ns;   // a living member reconnects and is heard within this time
+    int64_t timeout_ns;   // a living member reconnects and sends a message within this time
     int64_t discovery_ns; // see member_register_timeout_ns()
     int64_t leave_after_ns, forget_ns;
 };
@@ -66,7 +66,7 @@ struct member_register_ops {
 struct observed_change {
     uint64_t key;
     struct register_time time;
-    // For an expiry: the `made_ms` of the topic's last event, if the member was still heard after
+    // For an expiry: the `made_ms` of the topic's last event, if the member was still alive after
     // it. That event then does not cover this change. Otherwise, and always under `is_ordered`, 0.
     int64_t outlived_ms;
     enum name_reason reason;
@@ -88,15 +88,15 @@ struct member_register {
     bool is_list_outdated; // the topic `members` must be written again; the caller resets this
     bool has_overflowed;   // a change was dropped for lack of room; the caller resets this
 
-    int64_t stepped_ns;   // the time of the last step with a link; 0: none
-    int64_t requested_ns; // when request_ack() was last called
-    int64_t resumed_ns;   // the end of the last interruption
-    int64_t thawed_ns;    // when its last stall ended; 0: it has had none
-    int64_t settled_ns;   // the end of the first timeout after the last interruption
-    int64_t caught_up_ns; // until this time, other agents may have rows that this one has missed
+    int64_t stepped_ns;     // the time of the last step with a link; 0: none
+    int64_t requested_ns;   // when request_ack() was last called
+    int64_t resumed_ns;     // the end of the last interruption
+    int64_t stall_ended_ns; // the end of the last stall; 0: there was none
+    int64_t settled_ns;     // the end of the first timeout after the last interruption
+    int64_t caught_up_ns;   // until this time, other agents may have rows that this one has missed
     // When another agent's row last brought a change that this one has observed.
     int64_t peer_progress_ns;
-    int agent_rank;   // this agent's place in the order of rule T4, as of the last timer
+    int agent_rank;   // the number of agents before this one (rule T4), as of the last timer
     bool is_hearing;  // the link is up, and its last interruption is handled
     bool is_complete; // the rows lack nothing from the last interruption
     bool is_starting; // no timeout has passed since the start
@@ -131,7 +131,7 @@ enum member_input_type {
     // A leave from the engine; fields: name, reason. A second one with NAME_LEFT corrects the
     // reason, if the member's own `left` arrives late.
     MEMBER_INPUT_LEAVE,
-    // When a member was last heard; fields: name, heard_ns, back_by_ns, is_in_doubt.
+    // The time of a member's last message; fields: name, heard_ns, back_by_ns, is_in_doubt.
     MEMBER_INPUT_STATUS,
     MEMBER_INPUT_PRESENCE_RECORD, // the broker has a presence record; field: name
     MEMBER_INPUT_STATION, // the name is a station's, and has no events as a member; field: name
@@ -154,7 +154,7 @@ struct member_input {
 
 // Returns `timeout_ns` of the facts. `retry_ns` is the longest delay between connection attempts,
 // and `discovery_ns` the time within which the engine learns of a node once both are connected. A
-// member either is connected already and needs only the latter, or reconnects and is then heard.
+// member either is connected already and needs only the latter, or reconnects and then sends.
 // The two times therefore overlap, and half of the shorter one is the margin.
 static inline int64_t member_register_timeout_ns(int64_t retry_ns, int64_t discovery_ns)
 {
@@ -170,7 +170,7 @@ void member_register_resume(struct member_register *m);
 // a gap.
 int64_t member_register_step(struct member_register *m, const struct member_input *input);
 
-// Notes whether the member's announcement says that it is an agent.
+// Notes whether the member's announcement states that it is an agent.
 void member_register_set_actord(struct member_register *m, struct register_entry *entry,
                                 bool is_actord);
 

@@ -21,7 +21,7 @@ struct wire_row {
 // leave.
 bool topic_ends_with(const struct topic_end *topic, bool is_join);
 
-// Returns a time that is later than all that `topic` knows of, whatever the clock says.
+// Returns a time that is later than all that `topic` knows of, whatever the clock shows.
 int64_t topic_next_ms(const struct topic_end *topic, int64_t now_ms);
 
 // Puts the times of a stored or received `topic` into the order that the other functions keep.

@@ -195,7 +195,8 @@ bool rows_will_agree(const struct member_register *m, const struct register_entr
     return topic_ends_with(topic, is_joined) || (topic->made_ms == 0 && !is_joined);
 }
 
-void rows_submit(struct member_register *m, struct register_entry *entry, enum name_reason reason)
+void rows_queue_change(struct member_register *m, struct register_entry *entry,
+                       enum name_reason reason)
 {
     const bool is_join = name_is_joined(entry->observed.state);
     entry->member.differs_ns = 0;
@@ -224,7 +225,7 @@ void rows_submit(struct member_register *m, struct register_entry *entry, enum n
     m->changes[m->change_count++] = change;
 }
 
-void rows_adopt(struct member_register *m, struct register_entry *entry)
+void rows_apply_change(struct member_register *m, struct register_entry *entry)
 {
     const struct observation *observed = &entry->observed;
     const struct register_time now = m->facts.now;
@@ -263,7 +264,7 @@ bool rows_forget(struct member_register *m, struct register_entry *entry)
     if (entry->observed.state != NAME_OFFLINE) {
         return false;
     }
-    rows_adopt(m, entry);
+    rows_apply_change(m, entry);
     struct register_row row = entry->row;
     // A removal also wins over a correction of the reason, which takes the next serial.
     row.serial = MAX(m->facts.now.ms, row.serial + 2);
@@ -387,7 +388,7 @@ static void follow_state(struct member_register *m, struct register_entry *entry
 }
 
 // Second-hand state is not worth the room of a name that this agent has observed.
-struct register_entry *rows_admit(struct member_register *m, const char *name)
+struct register_entry *rows_find_or_add(struct member_register *m, const char *name)
 {
     if (register_is_full(&m->names)) {
         return register_find(&m->names, name);
@@ -399,10 +400,10 @@ struct register_entry *rows_admit(struct member_register *m, const char *name)
 // transport may have dropped the later ones.
 static bool may_be_stale(const struct member_register *m)
 {
-    if (m->facts.is_ordered || m->thawed_ns == 0) {
+    if (m->facts.is_ordered || m->stall_ended_ns == 0) {
         return false;
     }
-    return m->facts.now.ns < m->thawed_ns + m->facts.gap_ns / QUEUE_READS_PER_GAP;
+    return m->facts.now.ns < m->stall_ended_ns + m->facts.gap_ns / QUEUE_READS_PER_GAP;
 }
 
 // Rule T6: whether another agent's copy of the same row makes it needless to send this agent's.
@@ -416,9 +417,9 @@ static bool replaces_own_copy(const struct register_entry *entry, const struct w
     return wire->is_confirmed || !entry->member.is_confirmed;
 }
 
-void rows_take(struct member_register *m, const struct wire_row *wire)
+void rows_receive(struct member_register *m, const struct wire_row *wire)
 {
-    struct register_entry *entry = rows_admit(m, wire->name);
+    struct register_entry *entry = rows_find_or_add(m, wire->name);
     if (entry == NULL) {
         return;
     }
@@ -452,7 +453,7 @@ void rows_take(struct member_register *m, const struct wire_row *wire)
         rows_copy_sleep(m, entry);
     }
     // Rule T6: the sender of a row that loses gets the winner, but only from one agent.
-    if (!is_same || member_absence_is_news(&row, &wire->row)) {
+    if (!is_same || member_absence_knows_more(&row, &wire->row)) {
         rows_share(m, entry, agents_response_ns(m));
     } else if (replaces_own_copy(entry, wire)) {
         register_clear_pending(&m->names, entry, PENDING_SHARE);
