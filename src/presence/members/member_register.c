@@ -1,15 +1,47 @@
 // SPDX-License-Identifier: MIT
-// Turns the engine's joins and leaves into observations, and runs the other files of this folder
-// (member_parts.h). To submit a change is to note it for the row and the event topic, and to adopt
-// it is to write it into the row. The first agent is the one with agent rank 0. register.h explains
-// the fields of `entry->member`.
+// Decides when this agent regards a member as joined or left (rules R1 to R3 and T5). Every agent
+// decides that for itself. member_events.c then decides which of them publishes the change.
+//
+// The engine, which runs the beacon protocol, reports a leave promptly, even if the fault is the
+// broker's or this agent's own. Its report therefore only makes the leave "pending". The deadline
+// of a pending leave is the setting `leave-after` later, with these exceptions by reason:
+//
+//    left      The member has sent `left`. If `leave-after` is 0, the leave counts at once.
+//    lost      The member's connection has closed, as its will shows. If a broker is the group's
+//              only transport, the delay is at least a third of the gap, or 1 s if that is less.
+//    expired   The member was silent for too long. The deadline is not within its grace period.
+//
+// A pending leave counts once its deadline has passed, and the broker has acknowledged a request
+// that this agent has sent since then; see review_pending_leave(). A member that returns sooner has
+// no event, with the exception in review_leave_at_return().
+//
+// No deadline counts while this agent has no link. After an "interruption" (a start, a reconnection
+// or a stall), each member gets a grace period in which to reconnect and send a message. A joined
+// member that the engine does not report again leaves at the end of that period.
+//
+// The gap, which is the longest delay of a message, is 1.5 s, `leave-after` is 0, and x crashes:
+//
+//    0.0 s   The broker sends x's will, and the engine reports `lost`. The leave is pending.
+//    0.5 s   The deadline passes, and this agent sends a request to the broker.
+//    0.6 s   The broker has acknowledged it, so decide_leave() emits the leave to this agent's own
+//            hooks, and queues it for member_events.c.
+//
+// Two other leaves are queued: that of this agent when it stops (leave_group()), and one that
+// corrects a false join on the event topic (review_difference()).
+//
+// `entry->observed` is what this agent itself knows of a member. `entry->row` is what the agents
+// agree on, and `row.topic` in it has the member's last event on the topic. The agents send their
+// rows to each other. A row is "confirmed" if no later event can be on the topic (rule T8).
+// register.h explains `entry->member`, and member_parts.h the other files.
 #include "member_parts.h"
 
 #include "base/util/time_units.h"
 
 enum {
-    EARLY_GAPS = 8, // another agent may observe the same change this much sooner
-    ACK_POLL_MS = 2,
+    EARLY_GAPS = 8,        // another agent may observe the same change this much sooner
+    ACK_POLL_MS = 2,       // the shortest pause between two checks for an acknowledgement
+    ACK_BACKOFF_PARTS = 8, // that pause grows by this part of the time waited so far
+    WILL_DELAYS_PER_GAP = 3,
 };
 
 // Whether a message has caused the leave, as opposed to silence: the member's `left`, or its will.
@@ -18,51 +50,59 @@ static bool is_reported(enum name_reason reason)
     return reason == NAME_LEFT || reason == NAME_LOST;
 }
 
-// Returns how long after the engine's leave the register's leave is due.
-static int64_t leave_delay_ns(const struct member_facts *facts, enum name_reason reason)
+static bool has_left_by_row(const struct register_entry *entry)
 {
-    if (reason != NAME_LOST || !facts->has_only_broker) {
-        return facts->leave_after_ns;
-    }
-    // Rule R2: some brokers still acknowledge requests for a moment after the wills of their stop.
-    const int64_t will_delay_ns = MIN(facts->gap_ns / 3, NS_PER_S);
-    return MAX(facts->leave_after_ns, will_delay_ns);
+    return entry->row.state == NAME_OFFLINE || entry->row.state == NAME_FORGOTTEN;
 }
 
-// Returns the time within which this member, if it is alive, reconnects and is heard (rule R1).
+// Returns the time from the engine's leave to the deadline of the pending leave.
+static int64_t leave_delay_ns(const struct member_facts *facts, enum name_reason reason)
+{
+    // Rule R2: a stopping broker sends the wills of living members, and some brokers still
+    // acknowledge requests for a moment afterwards.
+    if (reason == NAME_LOST && facts->has_only_broker) {
+        const int64_t will_delay_ns = MIN(facts->gap_ns / WILL_DELAYS_PER_GAP, NS_PER_S);
+        return MAX(facts->leave_after_ns, will_delay_ns);
+    }
+    // Rule R3: the operator allows each member this time to return without an event.
+    return facts->leave_after_ns;
+}
+
+// Rule R1: returns the time within which a living member reconnects and sends a message. The member
+// may have announced longer delays between its connection attempts than this agent has.
 static int64_t timeout_of(const struct member_register *m, const struct register_entry *entry)
 {
     const int64_t retry_ns = entry->row.retry_s * NS_PER_S;
     return MAX(m->facts.timeout_ns, member_register_timeout_ns(retry_ns, m->facts.discovery_ns));
 }
 
-// --- Changes -------------------------------------------------------------------------------------
+// --- A join or leave that counts -----------------------------------------------------------------
 
-static void submit(struct member_register *m, struct register_entry *entry)
+// Queues the observed state for the row, and for member_events.c to publish.
+static void queue_change(struct member_register *m, struct register_entry *entry)
 {
     enum name_reason reason = entry->observed.reason;
+    // The engine forgets members at a restart, and so may call one new whose leave the row has.
     if (name_is_joined(entry->observed.state) && entry->row.state == NAME_OFFLINE) {
         reason = NAME_RETURNED;
     }
     rows_queue_change(m, entry, reason);
 }
 
+// Reports the observed state to this agent's own hooks and readers, whichever agent publishes it.
 static void emit(struct member_register *m, struct register_entry *entry)
 {
     struct change change = {.reason = entry->observed.reason,
                             .is_join = name_is_joined(entry->observed.state),
                             .time = m->facts.now};
     memcpy(change.member, entry->name, sizeof change.member);
+
     entry->member.has_emitted_join = change.is_join;
     m->is_list_outdated = true;
+    // An agent's hooks get only the joins and leaves of the other members.
     if (!is_self(m, entry)) {
         m->ops->emit(m->names.context, &change);
     }
-}
-
-static bool has_left_by_row(const struct register_entry *entry)
-{
-    return entry->row.state == NAME_OFFLINE || entry->row.state == NAME_FORGOTTEN;
 }
 
 static void decide_leave(struct member_register *m, struct register_entry *entry)
@@ -74,37 +114,54 @@ static void decide_leave(struct member_register *m, struct register_entry *entry
     if (entry->member.is_unheard && entry->member.changed_ns == 0 && has_left_by_row(entry)) {
         entry->observed.reason = entry->row.reason;
     }
+
     emit(m, entry);
-    submit(m, entry);
+    queue_change(m, entry);
 }
 
-// Whether a member whose leave is pending has been gone for `leave-after`.
-static bool has_outlasted_leave_after(const struct member_register *m,
-                                      const struct observation *observed)
+// --- The engine's joins and leaves ---------------------------------------------------------------
+
+// Decides whether the pending leave of a member that returns still counts, just before its join.
+static void review_leave_at_return(struct member_register *m, struct register_entry *entry)
 {
+    const struct observation *observed = &entry->observed;
+    // Rule R1: the silence of a member that turns out to be alive may be this agent's own fault.
+    if (!is_reported(observed->reason)) {
+        return;
+    }
+    // Rule R1: without a link, this agent may mistake its own outage for the member's.
+    if (!m->is_hearing) {
+        return;
+    }
+    // Rule R3: a member that returns within `leave-after` has no event.
     const int64_t left_ns = observed->deadline_ns - leave_delay_ns(&m->facts, observed->reason);
-    return m->facts.now.ns - left_ns >= m->facts.leave_after_ns;
+    if (m->facts.now.ns - left_ns < m->facts.leave_after_ns) {
+        return;
+    }
+
+    // Rule R2: the return shows that the broker has outlived the will, as an acknowledgement would.
+    decide_leave(m, entry);
 }
 
+// A join counts at once.
 static void on_join(struct member_register *m, const struct member_input *in)
 {
     struct register_entry *entry = register_find(&m->names, in->name);
-    // A return shows that the broker has outlived the will, just as an acknowledgement would (rule
-    // R2).
-    if (entry != NULL && is_leave_pending(entry) && is_reported(entry->observed.reason)) {
-        if (m->is_hearing && has_outlasted_leave_after(m, &entry->observed)) {
-            decide_leave(m, entry);
-        }
+    if (entry != NULL && is_leave_pending(entry)) {
+        review_leave_at_return(m, entry);
     }
+
     entry = register_add(&m->names, in->name);
     if (entry == NULL) {
         m->has_overflowed = true;
         return;
     }
-    // A returning agent may not have noticed that it was cut off, and so may not request the rows.
+    // Rule T6: a returning agent may not have noticed that it was cut off, and so may not request
+    // the rows.
     if ((entry->row.traits & TRAIT_ROWS) != 0 && entry->observed.state == NAME_OFFLINE) {
         member_exchange_reset_interval(m);
     }
+
     entry->observed = (struct observation){.deadline_ns = REGISTER_NEVER,
                                            .seen_ms = m->facts.now.ms,
                                            .state = NAME_ONLINE,
@@ -112,15 +169,17 @@ static void on_join(struct member_register *m, const struct member_input *in)
                                            .is_present = true};
     entry->member.has_joined = true;
     m->is_list_outdated = true; // the list may lack a name whose leave was pending
+
     if (!entry->member.has_emitted_join) {
         emit(m, entry);
-        submit(m, entry);
+        queue_change(m, entry);
     } else if (!rows_will_agree(m, entry)) {
-        submit(m, entry); // another agent has not waited for this return
+        // Rule T5: another agent has made the leave that was only pending here.
+        queue_change(m, entry);
     }
 }
 
-// A member's own `left` may arrive after it has expired. The leave stays one event, and
+// Rule T1: a member's own `left` may arrive after it has expired. The leave stays one event, and
 // upkeep_correct_reason() corrects the row.
 static void on_late_left(struct member_register *m, struct register_entry *entry)
 {
@@ -128,6 +187,7 @@ static void on_late_left(struct member_register *m, struct register_entry *entry
     entry->observed.seen_ms = m->facts.now.ms;
 }
 
+// Rule T8: from now on, any member may have a later event on the topic than its row shows.
 static void end_confirmation(struct member_register *m)
 {
     FOR_ENTRIES (entry, &m->names) {
@@ -136,65 +196,86 @@ static void end_confirmation(struct member_register *m)
     m->is_complete = false;
 }
 
+// Handles another agent that the engine has lost without a `left`.
+static void on_agent_lost(struct member_register *m, struct register_entry *agent)
+{
+    // Rule T4: the lost agent keeps its agent rank only until the broker acknowledges a request.
+    // Its successor thus does not wait for `leave-after`.
+    agent->member.left_ns = m->facts.now.ns;
+    m->ops->request_ack(m->names.context);
+
+    // Rule T8: a broker that is the group's transport loses no row unnoticed.
+    if (m->facts.is_ordered) {
+        return;
+    }
+    // Rule T8: the lost agent may have been the first to publish, and the row of its last event may
+    // be lost.
+    const bool was_before = strcmp(agent->name, m->facts.self) < 0;
+    if (was_before && (agent->row.traits & TRAIT_TOPIC) != 0) {
+        end_confirmation(m);
+    }
+}
+
+// Makes the leave pending, and sets its deadline.
 static void on_leave(struct member_register *m, struct register_entry *entry,
                      enum name_reason reason)
 {
     struct observation *observed = &entry->observed;
+    // The engine's second leave of a member can only correct the reason.
     if (!observed->is_present) {
         if (reason == NAME_LEFT && entry->member.has_joined) {
             on_late_left(m, entry);
         }
         return;
     }
+
     observed->is_present = false;
     observed->reason = reason;
-    // Even under `leave-after`, an agent loses its agent rank as soon as the broker has
-    // acknowledged a request.
     if (reason != NAME_LEFT && entry->row.traits != 0) {
-        entry->member.left_ns = m->facts.now.ns;
-        m->ops->request_ack(m->names.context);
-        // Rule T8: the lost agent may have been the first, and the row of its last event may be
-        // lost.
-        const bool was_before = strcmp(entry->name, m->facts.self) < 0;
-        if (!m->facts.is_ordered && was_before && (entry->row.traits & TRAIT_TOPIC) != 0) {
-            end_confirmation(m);
-        }
+        on_agent_lost(m, entry);
     }
+
     observed->deadline_ns = m->facts.now.ns + leave_delay_ns(&m->facts, reason);
     if (reason == NAME_EXPIRED) {
-        // Silence proves nothing while the member may still be waiting to reconnect.
+        // Rule R1: a member that has been silent since the interruption may yet reconnect.
         if (entry->member.is_unheard) {
             observed->deadline_ns = MAX(observed->deadline_ns, entry->member.grace_ns);
         }
         return;
     }
+
+    // Any other reason rests on a message, so this agent knows of the leave at first hand.
     entry->member.is_unheard = false;
-    // Rule R2: a member's own `left` needs no acknowledgement from the broker.
     if (reason == NAME_LEFT) {
         observed->seen_ms = m->facts.now.ms;
+        // Rule R2: a stopping broker cannot cause a `left`, so it needs no acknowledgement.
         if (m->facts.leave_after_ns == 0) {
             decide_leave(m, entry);
         }
     }
 }
 
+// Notes the member's last message, and whether it sleeps. Sleeping and waking are no events.
 static void on_status(struct member_register *m, struct register_entry *entry,
                       const struct member_input *in)
 {
     struct observation *observed = &entry->observed;
     const struct register_time now = m->facts.now;
+    // A member list may show that the name is asleep, although it has never joined here. The name
+    // does not leave before that sleep ends.
     if (!observed->is_present) {
-        // A member list may show that the name is asleep, although it has never joined here.
         observed->deadline_ns = MAX(observed->deadline_ns, in->back_by_ns);
         return;
     }
+
     entry->member.is_in_doubt = in->is_in_doubt;
     if (in->heard_ns > entry->member.heard_ns) {
         entry->member.heard_ns = in->heard_ns;
         entry->member.is_unheard = false;
         observed->seen_ms = now.ms - (now.ns - in->heard_ns) / NS_PER_MS;
     }
-    enum name_state state = in->back_by_ns != 0 ? NAME_ASLEEP : NAME_ONLINE;
+
+    const enum name_state state = in->back_by_ns != 0 ? NAME_ASLEEP : NAME_ONLINE;
     if (state == observed->state) {
         return;
     }
@@ -207,26 +288,31 @@ static void on_status(struct member_register *m, struct register_entry *entry,
 
 // --- Interruptions -------------------------------------------------------------------------------
 
-static void grant_grace(const struct member_register *m, struct register_entry *entry,
-                        int64_t outage_ns)
+// Rule R1: gives the member a full timeout in which to reconnect, and `leave-after` on top.
+static void grant_grace_period(const struct member_register *m, struct register_entry *entry,
+                               int64_t outage_ns)
 {
     struct observation *observed = &entry->observed;
-    int64_t full_ns = m->facts.now.ns + timeout_of(m, entry) + m->facts.leave_after_ns;
-    entry->member.grace_ns = full_ns;
+    const int64_t end_ns = m->facts.now.ns + timeout_of(m, entry) + m->facts.leave_after_ns;
+    entry->member.grace_ns = end_ns;
     entry->member.heard_ns = m->facts.now.ns;
     entry->member.differs_ns = 0;
-    entry->member.is_unheard = true;
+    entry->member.is_unheard = true; // until the member's next message
     if (!is_leave_pending(entry)) {
         return;
     }
-    // A stopping broker sends the wills of living members.
+
+    // Rule R2: the will may have come from a stopping broker, so only silence counts from now on.
     if (observed->reason == NAME_LOST) {
         observed->reason = NAME_EXPIRED;
     }
-    register_grant_grace(observed, full_ns + member_sleep_wait_ns(m, observed), outage_ns);
+    // The deadline moves to the end of the grace period, plus the rest of any sleep. After two
+    // grace periods without a message, it moves only by the outage, so that dead members leave.
+    register_grant_grace(observed, end_ns + member_sleep_wait_ns(m, observed), outage_ns);
 }
 
-// This agent may have missed rows, and the broker may have lost its messages.
+// Rule T8: this agent may have missed rows, and the broker may have lost its messages. The agent
+// catches up with the others until `caught_up_ns`, and claims no event meanwhile unless it stops.
 static void interrupt(struct member_register *m)
 {
     FOR_ENTRIES (entry, &m->names) {
@@ -234,87 +320,109 @@ static void interrupt(struct member_register *m)
     }
     end_confirmation(m);
     m->is_list_outdated = true;
+
     member_exchange_interrupt(m);
     member_events_interrupt(m);
 }
 
-// Silence counts only while this agent can hear.
-static void check_hearing(struct member_register *m)
+// Rule R1: silence counts only while this agent receives. Notices a start, a reconnection or a
+// stall, and then gives every member a grace period.
+static void detect_interruption(struct member_register *m)
 {
-    const int64_t now_ns = m->facts.now.ns, pause_ns = now_ns - m->stepped_ns;
+    const int64_t now_ns = m->facts.now.ns;
     if (!m->facts.is_linked) {
         m->is_hearing = false;
         return;
     }
-    m->is_starting |= m->stepped_ns == 0;
+
+    if (m->stepped_ns == 0) {
+        m->is_starting = true;
+    }
+    const bool has_stalled = now_ns - m->stepped_ns > REGISTER_STALL_GAPS * m->facts.gap_ns;
     m->stepped_ns = now_ns;
-    if (m->is_hearing && pause_ns <= REGISTER_STALL_GAPS * m->facts.gap_ns) {
+    if (m->is_hearing && !has_stalled) {
         m->names.heard_ns = MAX(m->names.heard_ns, m->facts.acked_request_ns);
         return;
     }
+
     // The outage has begun with the broker's last acknowledgement, which may be long before the
     // link went down.
     const int64_t outage_ns = now_ns - m->names.heard_ns;
     m->names.heard_ns = now_ns;
+    // The link has held, so the interruption was a stall.
     if (m->is_hearing) {
         m->stall_ended_ns = now_ns;
     }
     m->is_hearing = true;
     m->resumed_ns = now_ns;
     m->settled_ns = now_ns + m->facts.timeout_ns;
+
     interrupt(m);
     FOR_ENTRIES (entry, &m->names) {
-        grant_grace(m, entry, outage_ns);
+        grant_grace_period(m, entry, outage_ns);
     }
 }
 
-// Takes an unknown name in the broker's presence records as online, so that a dead one gets its
-// leave.
+// Handles a retained message by which the broker shows that a member is, or was, connected.
 static void on_presence_record(struct member_register *m, const char *name)
 {
     struct register_entry *entry = register_add(&m->names, name);
     if (entry == NULL) {
         return;
     }
+
+    // Rule R1: an unknown name is presumed to be online, so that a dead one gets its leave.
     if (entry->observed.state == NAME_UNKNOWN) {
         entry->observed.state = NAME_ONLINE;
         entry->observed.reason = NAME_EXPIRED;
-        grant_grace(m, entry, 0);
+        grant_grace_period(m, entry, 0);
         return;
     }
-    // The link deletes the presence records of dead nodes. A presence record that outlasts the
-    // timeout belongs to a node that only listens, and so has never joined.
-    bool is_presumed = entry->row.state == NAME_UNKNOWN && !entry->member.has_emitted_join;
-    int64_t soon_ns = m->facts.now.ns + REGISTER_STALL_GAPS * m->facts.gap_ns;
-    if (is_presumed && is_leave_pending(entry)) {
+
+    // The link deletes the presence records of dead nodes. A record that outlasts the timeout thus
+    // belongs to a node that only listens, which has never joined and needs no leave.
+    const bool has_never_joined =
+        entry->row.state == NAME_UNKNOWN && !entry->member.has_emitted_join;
+    if (has_never_joined && is_leave_pending(entry)) {
+        const int64_t soon_ns = m->facts.now.ns + REGISTER_STALL_GAPS * m->facts.gap_ns;
         entry->observed.deadline_ns = MAX(entry->observed.deadline_ns, soon_ns);
     }
 }
 
-// Rule T8: an agent that is unheard now may have run, and reported this agent's crash, since this
-// agent last saw it.
+// Decides, a timeout after the start, whether this agent must publish its own join again (rule T8).
 static void end_start(struct member_register *m)
 {
     struct register_entry *own = register_find(&m->names, m->facts.self);
     m->is_starting = false;
-    if (own == NULL || !m->facts.has_topic || agents_has_peer(m, TRAIT_TOPIC)) {
+    if (own == NULL || !m->facts.has_topic) {
         return;
     }
+
+    // The rows of a publishing agent that is present show what the topic has.
+    if (agents_has_peer(m, TRAIT_TOPIC)) {
+        return;
+    }
+    // An agent that is silent now may have published this one's crash while this one was down.
     if (agents_has_unheard_publisher(m)) {
         member_events_doubt_join(m, own);
     }
 }
 
-// Rule T8: the rows lack nothing once each agent that could publish was heard, or has left. Without
-// files, an agent that was heard may have restarted, and forgotten its events.
+// Rule T8: whether the rows lack no event from the time of the last interruption.
 static bool has_complete_rows(const struct member_register *m)
 {
+    // Without files, an agent that is present may have restarted, and forgotten its events.
+    if (!m->facts.is_stored) {
+        return false;
+    }
+
+    // An agent that could publish must have sent a message since, or have its leave on the topic.
     FOR_ENTRIES (entry, &m->names) {
         if (agents_is_unheard_publisher(m, entry) && entry->row.topic.is_join) {
             return false;
         }
     }
-    return m->facts.is_stored;
+    return true;
 }
 
 // --- The timer -----------------------------------------------------------------------------------
@@ -355,7 +463,7 @@ static void presume_row(struct member_register *m, struct register_entry *entry)
                                            .for_s = entry->row.for_s,
                                            .state = entry->row.state,
                                            .reason = NAME_EXPIRED};
-    grant_grace(m, entry, 0);
+    grant_grace_period(m, entry, 0);
 }
 
 // Returns the reason for a leave that corrects the row or the topic.
@@ -401,7 +509,7 @@ static void review_difference(struct member_register *m, struct register_entry *
         }
     } else if (is_self(m, entry) || entry->member.heard_ns > entry->member.differs_ns + gap_ns) {
         // A leave is contradicted only if the member was heard afterwards.
-        submit(m, entry);
+        queue_change(m, entry);
     }
 }
 
@@ -504,7 +612,7 @@ int64_t member_register_step(struct member_register *m, const struct member_inpu
 {
     struct name_register *names = &m->names;
     struct register_entry *entry = in->name != NULL ? register_find(names, in->name) : NULL;
-    check_hearing(m);
+    detect_interruption(m);
     switch (in->type) {
     case MEMBER_INPUT_TIMER:
         return on_timer(m);
