@@ -427,36 +427,48 @@ static bool has_complete_rows(const struct member_register *m)
 
 // --- The timer -----------------------------------------------------------------------------------
 
-// Rule R2: a leave counts only once the broker has acknowledged a request that was sent after it.
-// Returns when to look again.
+// Whether another agent has already made the member's leave.
+static bool has_left_elsewhere(const struct member_register *m, const struct register_entry *entry)
+{
+    if (!m->facts.has_topic) {
+        return has_left_by_row(entry);
+    }
+    // Rule T8: unless the row is confirmed, a join may have followed its leave on the topic.
+    return entry->member.is_confirmed && topic_ends_with(&entry->row.topic, false);
+}
+
+// Decides whether a pending leave counts now. Returns when to look again.
 static int64_t review_pending_leave(struct member_register *m, struct register_entry *entry)
 {
     const int64_t now_ns = m->facts.now.ns, deadline_ns = entry->observed.deadline_ns;
-    // A silent member leaves at once if another agent has published its leave.
-    bool has_left = has_left_by_row(entry);
-    if (m->facts.has_topic) {
-        has_left = entry->member.is_confirmed && topic_ends_with(&entry->row.topic, false);
-    }
-    if (has_left && entry->member.is_unheard) {
+    // A member that has been silent since the interruption needs no grace period if another agent
+    // has seen it leave.
+    if (entry->member.is_unheard && has_left_elsewhere(m, entry)) {
         decide_leave(m, entry);
         return REGISTER_NEVER;
     }
+    // Rules R1 and R3: the member may still return.
     if (deadline_ns > now_ns) {
         return deadline_ns;
     }
+    // Rule R2: the broker still ran at the deadline, so its own stop has not caused the leave. This
+    // always holds unless a broker is the group's only transport.
     if (m->facts.acked_request_ns >= deadline_ns) {
         decide_leave(m, entry);
         return REGISTER_NEVER;
     }
+
+    // Rule R2: only a request from after the deadline counts. It is repeated once in a gap.
     if (m->requested_ns < deadline_ns || now_ns - m->requested_ns > m->facts.gap_ns) {
         m->requested_ns = now_ns;
         m->ops->request_ack(m->names.context);
     }
-    return now_ns + ACK_POLL_MS * NS_PER_MS + (now_ns - deadline_ns) / EARLY_GAPS;
+    return now_ns + ACK_POLL_MS * NS_PER_MS + (now_ns - deadline_ns) / ACK_BACKOFF_PARTS;
 }
 
-// A member that only another agent's row has gets a grace period, like one from a stored row.
-static void presume_row(struct member_register *m, struct register_entry *entry)
+// Rule T5: a member that only another agent's row has is timed like one from a stored row. If the
+// row has it as joined, its leave is pending until the end of a grace period.
+static void observe_row(struct member_register *m, struct register_entry *entry)
 {
     entry->observed = (struct observation){.deadline_ns = REGISTER_NEVER,
                                            .seen_ms = entry->row.seen_ms,
@@ -469,24 +481,30 @@ static void presume_row(struct member_register *m, struct register_entry *entry)
 // Returns the reason for a leave that corrects the row or the topic.
 static enum name_reason correction_reason(const struct register_entry *entry)
 {
+    // Only the topic is wrong, so the event repeats the leave that the agents agree on.
     if (has_left_by_row(entry)) {
         return entry->row.reason;
     }
+    // This agent has never met the member, and so has not seen it leave.
+    if (!entry->member.has_joined) {
+        return NAME_EXPIRED;
+    }
     // The member may have returned since this agent saw it leave.
-    const bool is_current = entry->observed.seen_ms >= entry->row.since_ms;
-    return is_current && entry->member.has_joined ? entry->observed.reason : NAME_EXPIRED;
+    if (entry->observed.seen_ms < entry->row.since_ms) {
+        return NAME_EXPIRED;
+    }
+    return entry->observed.reason;
 }
 
-// Rule T5: a lasting difference between the row and the observation is a change.
+// Rule T5: a lasting difference between the observation and the row, or the topic, is a change.
 static void review_difference(struct member_register *m, struct register_entry *entry)
 {
     const int64_t now_ns = m->facts.now.ns, gap_ns = m->facts.gap_ns;
-    const bool is_unseen = entry->observed.state == NAME_UNKNOWN;
-    const bool is_joined = name_is_joined(entry->observed.state);
     if (rows_will_agree(m, entry)) {
         entry->member.differs_ns = 0;
         return;
     }
+
     if (entry->member.differs_ns == 0) {
         entry->member.differs_ns = now_ns;
     }
@@ -495,51 +513,91 @@ static void review_difference(struct member_register *m, struct register_entry *
     if (age_ns < EARLY_GAPS * gap_ns) {
         return;
     }
-    if (is_unseen && entry->row.state == NAME_UNKNOWN) {
-        // The sender of a message has never become a member.
-        if (age_ns >= m->facts.timeout_ns) {
+
+    if (entry->observed.state == NAME_UNKNOWN) {
+        if (entry->row.state != NAME_UNKNOWN) {
+            observe_row(m, entry);
+        } else if (age_ns >= m->facts.timeout_ns) {
+            // The entry is that of a message's sender, which has never become a member.
             register_remove(&m->names, entry);
         }
-    } else if (is_unseen) {
-        presume_row(m, entry);
-    } else if (!is_joined) {
-        // A join is contradicted only once the member has had a timeout in which to be heard.
+        return;
+    }
+
+    // A join is false only once the member has had its sleep, and a timeout in which to send. A
+    // leave then corrects it.
+    if (!name_is_joined(entry->observed.state)) {
         if (age_ns >= timeout_of(m, entry) + entry->row.for_s * NS_PER_S) {
             rows_queue_change(m, entry, correction_reason(entry));
         }
-    } else if (is_self(m, entry) || entry->member.heard_ns > entry->member.differs_ns + gap_ns) {
-        // A leave is contradicted only if the member was heard afterwards.
+        return;
+    }
+
+    // A leave is false only if the member was alive afterwards. A join then corrects it.
+    if (is_self(m, entry) || entry->member.heard_ns > entry->member.differs_ns + gap_ns) {
         queue_change(m, entry);
     }
 }
 
-// Rule T1: the agents change the state in the order of their agent ranks. Returns when to look
-// again.
-static int64_t review_change(struct member_register *m, struct register_entry *entry)
+// Writes a queued change into the row's state, which publishes nothing. Returns when to look again.
+static int64_t review_queued_change(struct member_register *m, struct register_entry *entry)
 {
     if (entry->member.changed_ns == 0) {
         return REGISTER_NEVER;
     }
+    // Rule T4: the agents before this one get their time to make the change, and to send its row.
+    // An observer sends no rows, so its change cannot compete with theirs.
     const int64_t due_ns = agents_due_ns(m, entry->member.changed_ns);
     if (m->facts.now.ns < due_ns && !m->facts.is_observer) {
         return due_ns;
     }
+
     rows_apply_change(m, entry);
     rows_share(m, entry, 0);
     return REGISTER_NEVER;
 }
 
-// Returns when to look again.
-static int64_t review(struct member_register *m, struct register_entry *entry)
+static void review_confirmation(const struct member_register *m, struct register_entry *entry)
 {
+    // Rule T8: once the rows lack nothing, each one shows its name's last event.
+    if (m->is_complete && !is_leave_pending(entry)) {
+        entry->member.is_confirmed = true;
+    }
+    // Rule T8: a confirmed row also accounts for the events of this agent's earlier runs.
+    if (entry->member.is_confirmed && m->facts.is_stored) {
+        entry->member.has_stored_events = true;
+    }
+}
+
+// Returns when to look again.
+static int64_t review_observation(struct member_register *m, struct register_entry *entry)
+{
+    // Rule R1: no deadline counts while this agent has no link.
+    if (!m->is_hearing) {
+        return REGISTER_NEVER;
+    }
     if (is_leave_pending(entry)) {
-        member_sleep_review(m, entry);
+        member_sleep_review(m, entry); // postpones the deadline of a member that still sleeps
         return review_pending_leave(m, entry);
     }
+
     upkeep_copy_sleep(m, entry);
     upkeep_correct_reason(m, entry);
     review_difference(m, entry);
     return REGISTER_NEVER;
+}
+
+// Runs at each timer once a timeout has passed since the last interruption. By then, every living
+// agent has had the time to send a message.
+static void review_settled(struct member_register *m)
+{
+    if (m->is_starting) {
+        end_start(m);
+    }
+    if (has_complete_rows(m)) {
+        m->is_complete = true;
+    }
+    upkeep_drop_old(m); // the writer that clears the state topics is known by now
 }
 
 static int64_t on_timer(struct member_register *m)
@@ -548,46 +606,51 @@ static int64_t on_timer(struct member_register *m)
     // An agent steps twice in the time of a stall. Rounding lets all groups share a wake-up.
     const int64_t tick_ns = REGISTER_STALL_GAPS * m->facts.gap_ns / 2;
     int64_t next_ns = (now_ns / tick_ns + 1) * tick_ns;
+
     if (m->is_hearing && now_ns >= m->settled_ns) {
-        if (m->is_starting) {
-            end_start(m);
-        }
-        m->is_complete |= has_complete_rows(m);
-        upkeep_drop_old(m); // the writer that clears the state topics is known by now
+        review_settled(m);
     }
     agents_update_rank(m);
+
     FOR_ENTRIES (entry, &m->names) {
-        entry->member.is_confirmed |= m->is_complete && !is_leave_pending(entry);
-        entry->member.has_stored_events |= entry->member.is_confirmed && m->facts.is_stored;
-        const int64_t review_ns = m->is_hearing ? review(m, entry) : REGISTER_NEVER;
-        const int64_t change_ns = review_change(m, entry);
-        next_ns = MIN(next_ns, MIN(review_ns, change_ns));
+        review_confirmation(m, entry);
+        const int64_t observation_ns = review_observation(m, entry);
+        const int64_t change_ns = review_queued_change(m, entry);
+        next_ns = MIN(next_ns, MIN(observation_ns, change_ns));
     }
+
+    // An agent without an event topic only emits its changes, and keeps the rows.
     if (m->facts.has_topic) {
         const int64_t events_ns = member_events_run(m);
         next_ns = MIN(next_ns, events_ns);
     }
+    // Rule T9: this agent may become the writer of retained topics as soon as it has caught up.
     if (now_ns < m->caught_up_ns) {
         next_ns = MIN(next_ns, m->caught_up_ns);
     }
+
     const int64_t exchange_ns = member_exchange_run(m);
     return MIN(next_ns, exchange_ns);
 }
 
-// --- Inputs --------------------------------------------------------------------------------------
+// --- Stopping ------------------------------------------------------------------------------------
 
+// Decides whether this agent makes its own leave when it stops (rule T7).
 static void leave_group(struct member_register *m, struct register_entry *own,
                         const struct member_input *in)
 {
+    // An agent that announces its return only sleeps, which is no event.
     if (in->back_by_ns != 0) {
         on_status(m, own, in);
         return;
     }
-    // Under `leave-after`, a restart is no event. Only the last agent cannot wait.
-    const unsigned successors = m->facts.has_topic ? TRAIT_TOPIC : TRAIT_ROWS;
-    if (m->facts.leave_after_ns > 0 && agents_has_peer(m, successors)) {
+    // Rule R3: under `leave-after`, a restart is no event. An agent that stays makes the leave if
+    // this one does not return, so only the last agent cannot wait.
+    const unsigned successor_trait = m->facts.has_topic ? TRAIT_TOPIC : TRAIT_ROWS;
+    if (m->facts.leave_after_ns > 0 && agents_has_peer(m, successor_trait)) {
         return;
     }
+
     own->observed = (struct observation){.seen_ms = m->facts.now.ms, .reason = NAME_LEFT};
     decide_leave(m, own);
 }
@@ -599,20 +662,26 @@ static void on_stop(struct member_register *m, const struct member_input *in)
         leave_group(m, own, in);
     }
     agents_update_rank(m);
+
+    // No timer follows, so the rows get all queued changes without the waits of rule T4.
     FOR_ENTRIES (entry, &m->names) {
         rows_apply_change(m, entry);
     }
+
     if (m->facts.has_topic) {
         member_events_stop(m);
     }
     member_exchange_stop(m);
 }
 
+// --- Inputs --------------------------------------------------------------------------------------
+
 int64_t member_register_step(struct member_register *m, const struct member_input *in)
 {
     struct name_register *names = &m->names;
     struct register_entry *entry = in->name != NULL ? register_find(names, in->name) : NULL;
     detect_interruption(m);
+
     switch (in->type) {
     case MEMBER_INPUT_TIMER:
         return on_timer(m);
