@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A row in a `tell`: the name's length, the name, and unsigned LEB128 numbers.
+// Encodes a member's row for a `tell`, and decides whether a received one is valid. A row is the
+// name's length, the name, and unsigned LEB128 numbers.
 #include "member_row.h"
 
 #include "presence/stations/station_register.h"
@@ -19,9 +20,9 @@ enum {
     TRAITS,
     FOR_S,
     AGE_S,
-    COUNT,   // the number of the member's events
-    SERIAL,  // each further time is XORed with the serial, which makes it short
-    ENDS_MS, // the row's `expired_serial`
+    COUNT,  // the number of the member's events
+    SERIAL, // each further time is XORed with the serial, which makes it short
+    EXPIRED_SERIAL,
     SINCE_MS,
     SEEN_MS,
     MADE_MS,
@@ -53,31 +54,46 @@ enum {
 _Static_assert(REGISTER_NAME_BYTES + 5 * SERIAL + 8 * (NUMBERS - SERIAL) + 2 <= WIRE_ROW_MAX_BYTES,
                "a row must fit");
 
+// Whether the encoded row has that number. FLAGS comes before all numbers that depend on it.
 static bool is_sent(const uint64_t numbers[NUMBERS], int index)
 {
     if (index == RETRY_S) {
         return (numbers[FLAGS] & HAS_RETRY) != 0;
     }
     if (index >= ABSENCES) {
-        return (numbers[FLAGS] & (uint64_t)HAS_ABSENCE << (index - ABSENCES) / ABSENCE_NUMBERS) !=
-               0;
+        const int absence = (index - ABSENCES) / ABSENCE_NUMBERS;
+        return (numbers[FLAGS] & (uint64_t)HAS_ABSENCE << absence) != 0;
     }
-    return index < CLAIM_MADE_MS || (numbers[FLAGS] & HAS_CLAIM) != 0;
+    if (index >= CLAIM_MADE_MS) {
+        return (numbers[FLAGS] & HAS_CLAIM) != 0;
+    }
+    return true;
+}
+
+// Whether the number is a time that is XORed with the serial. The two are close, so the result is
+// short. That depends only on numbers that come earlier in the row.
+static bool is_masked(const uint64_t numbers[NUMBERS], int index)
+{
+    // A joined row has 0 as its expired serial, which is short without a mask.
+    if (index == EXPIRED_SERIAL) {
+        return !name_is_joined((enum name_state)numbers[STATE]);
+    }
+    if (index < ABSENCES || index == RETRY_S) {
+        return index > SERIAL && index < CLAIM_ID;
+    }
+
+    const int part = (index - ABSENCES) % ABSENCE_NUMBERS;
+    // An absence that still lasts has 0 as the time of its join.
+    if (part == ABSENCE_JOINED_MS) {
+        const uint64_t kind = numbers[index - part + ABSENCE_KIND];
+        return kind % 2 == 0;
+    }
+    return part == ABSENCE_LEFT_MS;
 }
 
 static uint64_t mask_of(const uint64_t numbers[NUMBERS], int index)
 {
-    if (index == ENDS_MS && name_is_joined((enum name_state)numbers[STATE])) {
-        return 0; // a joined row has 0 here, which is short without a mask
-    }
-    if (index < ABSENCES || index == RETRY_S) {
-        return index > SERIAL && index < CLAIM_ID ? numbers[SERIAL] : 0;
-    }
-    const int part = (index - ABSENCES) % ABSENCE_NUMBERS;
-    if (part == ABSENCE_JOINED_MS && numbers[index - part] % 2 == 0) {
-        return numbers[SERIAL];
-    }
-    return part == ABSENCE_LEFT_MS ? numbers[SERIAL] : 0;
+    return is_masked(numbers, index) ? numbers[SERIAL] : 0;
 }
 
 static void add_absences(const struct register_row *row, uint64_t numbers[NUMBERS])
@@ -93,7 +109,7 @@ static void add_absences(const struct register_row *row, uint64_t numbers[NUMBER
     }
 }
 
-// An absence that is malformed is left out, with the older one.
+// Copies the absences into the row. A malformed one is left out, and so is any before it.
 static void take_absences(const uint64_t numbers[NUMBERS], struct register_row *row)
 {
     for (size_t i = 0; i < ROW_ABSENCES; i++) {
@@ -106,6 +122,7 @@ static void take_absences(const uint64_t numbers[NUMBERS], struct register_row *
         if (parts[ABSENCE_KIND] / 2 >= NAME_REASONS) {
             return;
         }
+
         row->absences[i] = (struct absence){.left_ms = (int64_t)parts[ABSENCE_LEFT_MS],
                                             .joined_ms = (int64_t)parts[ABSENCE_JOINED_MS],
                                             .missing_ms = (int64_t)parts[ABSENCE_MISSING_MS],
@@ -130,7 +147,7 @@ size_t member_row_encode(const struct wire_row *wire, uint8_t bytes[WIRE_ROW_MAX
                                  [AGE_S] = wire->age_s,
                                  [COUNT] = topic->count,
                                  [SERIAL] = (uint64_t)row->serial,
-                                 [ENDS_MS] = (uint64_t)row->expired_serial,
+                                 [EXPIRED_SERIAL] = (uint64_t)row->expired_serial,
                                  [SINCE_MS] = (uint64_t)row->since_ms,
                                  [SEEN_MS] = (uint64_t)row->seen_ms,
                                  [MADE_MS] = (uint64_t)topic->made_ms,
@@ -140,9 +157,11 @@ size_t member_row_encode(const struct wire_row *wire, uint8_t bytes[WIRE_ROW_MAX
                                  [CLAIM_ID] = topic->claim.id,
                                  [RETRY_S] = row->retry_s};
     add_absences(row, numbers);
+
     size_t len = strlen(wire->name);
     bytes[0] = (uint8_t)len;
     memcpy(bytes + 1, wire->name, len++);
+
     for (int i = 0; i < NUMBERS; i++) {
         if (!is_sent(numbers, i)) {
             continue;
@@ -156,6 +175,7 @@ size_t member_row_encode(const struct wire_row *wire, uint8_t bytes[WIRE_ROW_MAX
     return len;
 }
 
+// Returns false if the row ends too soon, or if a number has too many bytes.
 static bool read_numbers(const uint8_t *at, const uint8_t *end, uint64_t numbers[NUMBERS])
 {
     for (int i = 0; i < NUMBERS; i++) {
@@ -182,12 +202,15 @@ static bool are_valid(const uint64_t numbers[NUMBERS])
             return false;
         }
     }
-    if (numbers[STATE] == NAME_UNKNOWN || numbers[STATE] >= NAME_STATES) {
+
+    if (numbers[STATE] >= NAME_STATES || numbers[REASON] >= NAME_REASONS) {
         return false;
     }
-    if (numbers[REASON] >= NAME_REASONS || numbers[SERIAL] == 0) {
+    // No agent sends a name that has no row yet.
+    if (numbers[STATE] == NAME_UNKNOWN || numbers[SERIAL] == 0) {
         return false;
     }
+    // The identifier 0 stands for no event claim.
     return (numbers[FLAGS] & HAS_CLAIM) == 0 || numbers[CLAIM_ID] != 0;
 }
 
@@ -203,12 +226,13 @@ bool member_row_decode(const uint8_t *bytes, size_t len, struct wire_row *wire)
     if (!read_numbers(bytes + 1 + bytes[0], bytes + len, numbers) || !are_valid(numbers)) {
         return false;
     }
+
     const uint64_t flags = numbers[FLAGS];
     wire->age_s = (uint32_t)MIN(numbers[AGE_S], WIRE_AGE_MAX_S);
     wire->is_confirmed = (flags & IS_CONFIRMED) != 0;
     wire->is_claim_fresh = (flags & IS_CLAIM_FRESH) != 0;
     wire->row = (struct register_row){.serial = (int64_t)numbers[SERIAL],
-                                      .expired_serial = (int64_t)numbers[ENDS_MS],
+                                      .expired_serial = (int64_t)numbers[EXPIRED_SERIAL],
                                       .since_ms = (int64_t)numbers[SINCE_MS],
                                       .seen_ms = (int64_t)numbers[SEEN_MS],
                                       .for_s = (uint32_t)MIN(numbers[FOR_S], STATION_FOR_MAX_S),
@@ -226,6 +250,7 @@ bool member_row_decode(const uint8_t *bytes, size_t len, struct wire_row *wire)
                                                    .made_ms = (int64_t)numbers[CLAIM_MADE_MS],
                                                    .sent_ms = (int64_t)numbers[CLAIM_SENT_MS],
                                                    .is_join = (flags & CLAIMS_JOIN) != 0}};
+
     topic_normalize(&wire->row.topic);
     take_absences(numbers, &wire->row);
     return true;

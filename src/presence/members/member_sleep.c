@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The sleeps of members that this agent's engine does not know of, because they began before the
-// agent's start (rule T1). A sleep begins at `seen_ms`, and lasts `for_s`.
+// Decides how long the leave of a sleeping member waits if this agent's engine does not know of the
+// sleep, because it began before the agent's start (rule T1). The agent then has the sleep from its
+// own files, or from another agent's row. A sleep begins at `seen_ms`, and lasts `for_s`.
 #include "member_parts.h"
 
 #include "base/util/time_units.h"
@@ -18,14 +19,16 @@ static int64_t rest_ns(const struct member_register *m, const struct observation
 int64_t member_sleep_wait_ns(const struct member_register *m, const struct observation *observed)
 {
     const int64_t wait_ns = rest_ns(m, observed);
-    // The clock has been set back, or the member may have woken and begun another sleep.
+    // Rule T1: the whole sleep counts again, because the clock has been set back, or the member may
+    // have woken and begun another sleep.
     if (wait_ns == 0) {
         return observed->for_s * NS_PER_S;
     }
     return wait_ns;
 }
 
-// A grace period follows the sleep, as after a restart. It also allows for clocks that differ.
+// Sets the deadline of the pending leave. Rule R1: a grace period follows the sleep, as after a
+// restart, and also allows for clocks that differ.
 static void wait_for_waking(const struct member_register *m, struct register_entry *entry)
 {
     const int64_t end_ns = m->facts.now.ns + member_sleep_wait_ns(m, &entry->observed);
@@ -36,9 +39,14 @@ static void wait_for_waking(const struct member_register *m, struct register_ent
 void member_sleep_review(const struct member_register *m, struct register_entry *entry)
 {
     const struct observation *observed = &entry->observed;
-    if (observed->deadline_ns > m->facts.now.ns || !entry->member.is_unheard) {
+    if (observed->deadline_ns > m->facts.now.ns) {
         return;
     }
+    // The engine has had a message of the member since the interruption, and so knows of any sleep.
+    if (!entry->member.is_unheard) {
+        return;
+    }
+
     // The clock was ahead when the deadline was set, as it can be just after a boot.
     if (rest_ns(m, observed) > m->facts.timeout_ns) {
         wait_for_waking(m, entry);
@@ -49,9 +57,11 @@ bool member_sleep_learn(struct member_register *m, struct register_entry *entry,
                         const struct register_row *old, const struct register_row *other)
 {
     struct observation *observed = &entry->observed;
+    // Rule T1: a sleep keeps the serial, so one with another serial belongs to an outdated state.
     if (other->state != NAME_ASLEEP || other->serial != entry->row.serial) {
         return false;
     }
+    // What this agent has observed itself since the interruption overrides second-hand state.
     if (!is_leave_pending(entry) || !entry->member.is_unheard) {
         return false;
     }
@@ -59,6 +69,7 @@ bool member_sleep_learn(struct member_register *m, struct register_entry *entry,
     if (other->seen_ms <= MAX(observed->seen_ms, old->seen_ms)) {
         return false;
     }
+    // The sleep has ended, so it does not explain the member's silence.
     if (other->seen_ms + other->for_s * MS_PER_S <= m->facts.now.ms) {
         return false;
     }
