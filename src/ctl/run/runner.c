@@ -443,6 +443,17 @@ static void log_kill(const struct runner *runner, const struct report *report, b
     }
 }
 
+// An import that has got only the rest of its input must not look like a success.
+static void check_input(struct runner *runner)
+{
+    const struct command_input *input = runner->settings->task.input;
+    if (input != NULL && input->is_incomplete) {
+        stop_and_exit(runner, RUN_INPUT_LOST,
+                      "the command has succeeded, but an interrupted run may have consumed a part "
+                      "of its standard input; run it again, with that input in a readable file");
+    }
+}
+
 static void handle_command_end(struct runner *runner, const struct report *report)
 {
     bool was_stopped = report->was_terminated || runner->control.is_ending;
@@ -477,6 +488,9 @@ static void handle_command_end(struct runner *runner, const struct report *repor
         runner->must_restart = runner->settings->restarts;
         runner->outcome = report->status == 0 && !runner->must_restart ? "finished" : "failed";
         runner->task_failure = task_failure_of(&runner->settings->task, report->status);
+        if (report->status == 0 && !runner->must_restart) {
+            check_input(runner);
+        }
     }
     if (!was_stopped || runner->control.is_leaving) {
         runner->stop_signal = 0;

@@ -126,6 +126,9 @@ static _Noreturn void become_command(const struct watch *watch, pid_t supervisor
     }
     send_report(watch, (struct report){.kind = REPORT_STARTED, .pid = getpid()});
     close(watch->runner);
+    if (watch->task->input != NULL) {
+        command_input_prepare(watch->task->input);
+    }
     sigprocmask(SIG_SETMASK, &watch->signals, NULL);
     _exit(watch->task->run(watch->task->context));
 }

@@ -4,6 +4,8 @@
 #ifndef CTL_TASK_H
 #define CTL_TASK_H
 
+#include "command_input.h"
+
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -39,7 +41,8 @@ struct task {
     // Runs in the supervisor right after it is forked, to undo what it has inherited. May be NULL.
     void (*detach)(const void *detach_context);
     const void *detach_context;
-    struct role_view *view; // kept up to date by the runner; NULL: none
+    struct role_view *view;      // kept up to date by the runner; NULL: none
+    struct command_input *input; // NULL: each run reads on where the last has stopped
     // Only the task's own process gets SIGTERM, and stops its descendants in an order of its own.
     bool stops_descendants;
     bool follows_epoch; // the task takes a new epoch from `view`, and is not restarted for it

@@ -71,22 +71,30 @@ int cmd_run(const struct agent *agent, const struct args *args)
     double timeout_s = args->timeout_s == 0 && args->never_waits ? (double)RUN_RESPONSE_TIMEOUT_S
                                                                  : args->timeout_s;
     const char *slash = strrchr(args->arguments[0], '/');
-    const struct run_settings settings = {.kind = args->is_turn ? ROLE_TURN : ROLE_STEADY,
-                                          .command = "run",
-                                          .subject = slash != NULL ? slash + 1 : args->arguments[0],
-                                          .group = args->group,
-                                          .grace_ns = args->grace_ns,
-                                          .timeout_ns = run_ns_of(timeout_s),
-                                          .never_waits = args->never_waits,
-                                          .is_confined = true,
-                                          .ends_by_signal = true,
-                                          .forwards_hangup = !signal_has_terminal(),
-                                          .task = task_from_command(args->arguments)};
+    struct run_settings settings = {.kind = args->is_turn ? ROLE_TURN : ROLE_STEADY,
+                                    .command = "run",
+                                    .subject = slash != NULL ? slash + 1 : args->arguments[0],
+                                    .group = args->group,
+                                    .grace_ns = args->grace_ns,
+                                    .timeout_ns = run_ns_of(timeout_s),
+                                    .never_waits = args->never_waits,
+                                    .is_confined = true,
+                                    .ends_by_signal = true,
+                                    .forwards_hangup = !signal_has_terminal(),
+                                    .task = task_from_command(args->arguments)};
     if (!run_require_local(agent)) {
         return STATUS_USAGE;
     }
     if (settings.forwards_hangup) {
         signal_mask_one(SIG_BLOCK, SIGHUP); // it must not end the wait for an earlier run either
+    }
+
+    // Only a steady leader's command begins afresh. Turns and shards share their input.
+    if (settings.kind == ROLE_STEADY && args->shards == NULL) {
+        settings.task.input = task_share_memory(sizeof *settings.task.input);
+        if (settings.task.input == NULL) {
+            return RUN_ERROR;
+        }
     }
 
     const char *job = getenv("ACTORD_JOB");
