@@ -68,10 +68,10 @@ def line_says_why_it_kills(world: World) -> None:
 
 @case(seconds=2)
 def line_warns_of_a_container(world: World) -> None:
-    """The warning follows the first line of the log, and names both remedies."""
+    """The warning follows the first line of the log, and names the remedies."""
     subprocess.run(["install", "/dev/stdin", world.dir / "docker"], input=b"#!/bin/sh\n", check=True)
-    line = Job(world).line([world.dir / "docker", "run", "image"], url=NO_BROKER)
-    world.await_word(line, "warning: .*two hosts; run actord inside the container, or declare a service")
+    line = Job(world).line([world.dir / "docker", "compose", "up"], url=NO_BROKER)
+    world.await_word(line, "warning: .*two hosts; .*`docker run`.* run actord inside the container, or declare a service")
     check("actorctl -s" in line.log[0], line.log)
 
 

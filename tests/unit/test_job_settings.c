@@ -84,8 +84,15 @@ static const struct {
     const char *command;
     bool is_warned;
 } engines[] = {
-    {"docker run image", true},
-    {"/usr/bin/podman run image", true},
+    {"docker run image", false},
+    {"/usr/bin/podman run image", false},
+    {"docker container run image", false},
+    {"docker", true},
+    {"docker container", true},
+    {"docker start -a box", true},
+    {"docker compose run web", true},
+    {"docker --context other run image", true},
+    {"docker-compose run web", true},
     {"docker-compose up", true},
     {"sudo docker run image", true},
     {"/usr/bin/sudo -n -Eu root A=b -- /usr/bin/docker run image", true},

@@ -423,6 +423,10 @@ static void handle_supervisor_death(struct runner *runner)
     if (runner->control.is_running) {
         task_clean_up(&runner->settings->task);
     }
+
+    // The successor starts when this process reports its end.
+    container_run_kill(runner->supervisor.container);
+    container_run_await(runner->supervisor.container);
     log_error("the supervisor of the command was killed, so the command was killed too");
     finish(runner, RUN_ERROR);
 }
@@ -662,6 +666,7 @@ static void close_runner(struct runner *runner)
     shutdown(end.fd, SHUT_WR);
     poll(&end, 1, SUPERVISOR_EXIT_MS);
     close(end.fd);
+    container_run_close(runner->supervisor.container);
     close(runner->signals);
     close(runner->timer_fd);
     cgroup_remove(&runner->cgroup);
@@ -683,6 +688,7 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
     cgroup_create(&runner.cgroup);
     if (!supervisor_start(&runner.supervisor, &settings->task, &runner.cgroup)) {
         fprintf(stderr, "actorctl: cannot start the supervisor: %s\n", strerror(errno));
+        container_run_close(runner.supervisor.container);
         cgroup_remove(&runner.cgroup);
         return RUN_ERROR;
     }

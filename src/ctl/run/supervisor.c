@@ -33,7 +33,8 @@ enum { MANAGER_WAIT_NS = 50 * NS_PER_MS }; // systemd signals a unit's processes
 struct watch {
     const struct task *task;
     const struct cgroup *cgroup;
-    sigset_t signals; // the signal mask that the command inherits
+    struct container_run *container; // may be NULL
+    sigset_t signals;                // the signal mask that the command inherits
     // The socket to the parent process, a signalfd for SIGCHLD and SIGTERM, and a timerfd for the
     // deadline.
     int runner, signal_fd, timer_fd;
@@ -130,6 +131,9 @@ static _Noreturn void become_command(const struct watch *watch, pid_t supervisor
         command_input_prepare(watch->task->input);
     }
     sigprocmask(SIG_SETMASK, &watch->signals, NULL);
+    if (watch->container != NULL) {
+        _exit(container_run_execute(watch->container));
+    }
     _exit(watch->task->run(watch->task->context));
 }
 
@@ -194,17 +198,19 @@ static void terminate_soon(struct watch *watch)
 static void kill_all(struct watch *watch, int64_t now_ns)
 {
     watch->report.was_terminated |= watch->pid != 0;
+    cgroup_kill(watch->cgroup);
+    struct survivor survivor = process_tree_signal(getpid(), watch->pid, SIGKILL);
+    if (process_tree_has_only_spared(survivor)) {
+        task_clean_up(watch->task); // it cannot wait for the end of the spared processes
+        return;
+    }
+
     if (watch->killed_ns == 0) {
         const struct deadline *deadline = &watch->deadline;
         watch->killed_ns = now_ns;
         // DIRECTIVE_KILL sets the grace period to 0.
         watch->report.is_grace_over = deadline->term_sent_ns != 0 && deadline->grace_ns > 0 &&
                                       now_ns >= deadline->term_sent_ns + deadline->grace_ns;
-    }
-    cgroup_kill(watch->cgroup);
-    struct survivor survivor = process_tree_signal(getpid(), watch->pid, SIGKILL);
-    if (process_tree_has_only_spared(survivor)) {
-        task_clean_up(watch->task); // it cannot wait for the end of the spared processes
     }
     if (!watch->has_warned && now_ns - watch->killed_ns >= SURVIVAL_NS) {
         watch->has_warned = true;
@@ -244,6 +250,17 @@ static void report_end(struct watch *watch)
     watch->is_overdue = false;
 }
 
+// The process that kills the container is a child, so the command's end waits for it.
+static void end_container(const struct watch *watch)
+{
+    // The container has ended too, or is meant to stay, as after `docker run -d`.
+    if (watch->report.status == 0 && !watch->report.was_terminated && !watch->has_manager_signal) {
+        container_run_forget(watch->container);
+        return;
+    }
+    container_run_kill(watch->container);
+}
+
 // Collects exited children, and reports the command's end once none is left. This process is a
 // subreaper and adopts all orphans, so having no child means that no descendant remains.
 static void reap(struct watch *watch)
@@ -255,6 +272,7 @@ static void reap(struct watch *watch)
             watch->pid = 0;
             watch->report.status = status;
             send_report(watch, (struct report){.kind = REPORT_REAPED});
+            end_container(watch);
             if (watch->task->stops_descendants) {
                 // Its leftovers have had no SIGTERM yet, and do not get the task's long grace.
                 watch->deadline.term_sent_ns = 0;
@@ -481,11 +499,16 @@ static void run_loop(struct watch *watch)
     }
 }
 
-static _Noreturn void supervise(int runner, const struct task *task, struct cgroup *cgroup)
+static _Noreturn void supervise(int runner, const struct task *task, struct cgroup *cgroup,
+                                struct container_run *container)
 {
     sigset_t all, watched;
-    struct watch watch = {
-        .task = task, .cgroup = cgroup, .runner = runner, .held = -1, .has_runner = true};
+    struct watch watch = {.task = task,
+                          .cgroup = cgroup,
+                          .container = container,
+                          .runner = runner,
+                          .held = -1,
+                          .has_runner = true};
     setsid();
     prctl(PR_SET_NAME, SUPERVISOR_NAME);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -510,6 +533,9 @@ static _Noreturn void supervise(int runner, const struct task *task, struct cgro
 bool supervisor_start(struct supervisor *supervisor, const struct task *task, struct cgroup *cgroup)
 {
     int ends[2];
+    if (!container_run_open(&supervisor->container, task->command)) {
+        return false;
+    }
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
         return false;
     }
@@ -520,7 +546,7 @@ bool supervisor_start(struct supervisor *supervisor, const struct task *task, st
         if (task->detach != NULL) {
             task->detach(task->detach_context);
         }
-        supervise(ends[1], task, cgroup);
+        supervise(ends[1], task, cgroup, supervisor->container);
     }
     close(ends[1]);
     return supervisor->pid > 0;

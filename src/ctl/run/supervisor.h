@@ -6,6 +6,7 @@
 #define CTL_SUPERVISOR_H
 
 #include "cgroup.h"
+#include "container_run.h"
 #include "ctl/role/directive.h"
 #include "task.h"
 
@@ -32,10 +33,12 @@ struct report {
 struct supervisor {
     pid_t pid;
     int fd; // socket to the supervisor process; end of file means that the process has ended
+    struct container_run *container; // NULL: the command is no client of a container engine
 };
 
 // Forks the supervisor, which inherits all descriptors: call this before opening others, or close
-// them in the task's detach(). Returns false, with errno, on failure.
+// them in the task's detach(). Returns false, with errno, on failure. Either way, the
+// caller closes `container`. If the supervisor dies, the caller must first kill that.
 bool supervisor_start(struct supervisor *supervisor, const struct task *task,
                       struct cgroup *cgroup);
 

@@ -22,7 +22,7 @@ static int execute(const void *context)
 
 struct task task_from_command(char *const *command)
 {
-    return (struct task){.run = execute, .context = command};
+    return (struct task){.run = execute, .context = command, .command = command};
 }
 
 struct task_failure task_failure_of(const struct task *task, int status)

@@ -38,6 +38,7 @@ struct task {
     // if no cleanup is needed.
     void (*clean_up)(const void *context);
     const void *context;
+    char *const *command; // the words that `run` executes; NULL for a function
     // Runs in the supervisor right after it is forked, to undo what it has inherited. May be NULL.
     void (*detach)(const void *detach_context);
     const void *detach_context;

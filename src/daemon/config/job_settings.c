@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "job_settings.h"
 
+#include "base/util/container_client.h"
 #include "base/util/hash.h"
 #include "base/util/lease_times.h"
 #include "base/util/utf8.h"
@@ -134,12 +135,18 @@ static const char *find_program(char *const *words)
 static void warn_of_container(const struct settings *settings)
 {
     static const char *const clients[] = {"docker", "docker-compose", "podman", "podman-compose"};
+
+    // The runner labels such a container, and kills it through the engine.
+    if (container_client_run_words(settings->command) > 0) {
+        return;
+    }
+
     for (size_t i = 0; i < sizeof clients / sizeof *clients; i++) {
         if (strcmp(find_program(settings->command), clients[i]) == 0) {
             diagnostics_add(&settings->raw_values->warnings, "the command",
                             "actord can kill %s but not its container, which may then run on two "
-                            "hosts; run actord inside the container, or declare a service with "
-                            "`container`",
+                            "hosts; begin the command with `docker run` or `podman run`, run "
+                            "actord inside the container, or declare a service with `container`",
                             clients[i]);
         }
     }

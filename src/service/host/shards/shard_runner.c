@@ -125,6 +125,7 @@ static bool open_supervisor(struct slot *slot)
     if (slot->supervisor.fd >= 0) {
         close(slot->supervisor.fd);
     }
+    container_run_close(slot->supervisor.container);
     slot->supervisor.pid = 0;
     cgroup_remove(&slot->cgroup);
     return false;
@@ -133,6 +134,7 @@ static bool open_supervisor(struct slot *slot)
 // The supervisor exits when its socket closes.
 static void close_supervisor(struct slot *slot)
 {
+    container_run_close(slot->supervisor.container);
     epoll_ctl(slot->runner->reports, EPOLL_CTL_DEL, slot->supervisor.fd, NULL);
     close(slot->supervisor.fd);
     cgroup_remove(&slot->cgroup);
@@ -175,6 +177,13 @@ static void kill_all(struct shard_runner *runner)
         }
         poll(NULL, 0, REAP_MS);
         while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
+        }
+    }
+
+    // All containers are killed at once, and close_supervisor() waits for each.
+    FOR_EACH_SLOT (slot, runner) {
+        if (slot->supervisor.pid > 0) {
+            container_run_kill(slot->supervisor.container);
         }
     }
     FOR_EACH_SLOT (slot, runner) {
