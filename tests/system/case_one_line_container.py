@@ -208,6 +208,46 @@ def container_of_a_hung_engine_is_reported(world: World) -> None:
         check(line.said(f"CANNOT KILL the container.*label={container.label}"), line.log)
 
 
+# As with Podman, the container is a descendant. Its monitor calls the client's program to record its end.
+PODMAN = f"""#!{sys.executable} -S
+import os, signal, sys, time
+def say(word):
+    os.write(2, f"worker: {{word}}\\n".encode())
+if sys.argv[1] == "cleanup":
+    time.sleep(1), say("removed")
+elif sys.argv[1] == "run":
+    reader, writer = os.pipe()
+    if os.fork() == 0:
+        os.setsid()
+        with open("/proc/self/comm", "w") as name:
+            name.write("conmon")
+        if os.fork() == 0:
+            with open("/proc/self/comm", "w") as name:
+                name.write("program")
+            signal.signal(signal.SIGTERM, lambda *_: (say("stopping"), time.sleep(1000)))
+            os.write(writer, str(os.getpid()).encode()), time.sleep(1000)
+        os.wait(), say("killed")
+        os.execv(sys.argv[0], [sys.argv[0], "cleanup"])
+    program = int(os.read(reader, 20))
+    signal.signal(signal.SIGTERM, lambda *_: (time.sleep(0.1), os.kill(program, signal.SIGTERM)))
+    say("started"), time.sleep(1000)
+"""
+
+
+@case(seconds=30, timing=DEFAULTS)
+def container_of_podman_keeps_its_monitor(world: World) -> None:
+    """The program gets one SIGTERM and then SIGKILL, whereas the monitor and its clean-up get no signal."""
+    subprocess.run(["install", "/dev/stdin", world.dir / "podman"], input=PODMAN.encode(), check=True)
+    job = Job(world)
+    line = job.line([world.dir / "podman", "run", "image"], "--grace", "2")
+    job.await_start()
+    line.terminate()
+    line.expect(-signal.SIGTERM)
+    steps = [text.split()[1] for text in line.log if text.startswith("worker:")]
+    check(steps == ["started", "stopping", "killed", "removed"], line.log)
+    check(line.said("raise --grace") and not line.said("CANNOT|has not exited"), line.log)
+
+
 @case(seconds=60, timing=DEFAULTS)
 def containers_of_shards_end_separately(world: World) -> None:
     """One shard's failure spares the other containers, and the death of the supervisors ends them all."""

@@ -43,7 +43,12 @@ bool container_run_open(struct container_run **run, char *const *words)
         return false;
     }
     (*run)->words = words;
-    process_tree_spare_subtree(KILLER_NAME);
+
+    // Podman's containers are descendants, and so die of SIGKILL. Their monitor must survive to
+    // record that, and to call podman, or the container would keep its name and seem to run.
+    static const char *const subtrees[] = {KILLER_NAME, "podman", NULL};
+    process_tree_spare_subtrees(subtrees);
+    process_tree_spare("conmon");
     return true;
 }
 

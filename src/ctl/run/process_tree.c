@@ -25,16 +25,16 @@ struct walk {
     pid_t *pids; // the processes signalled so far, in order
 };
 
-static const char *spared_name, *spared_subtree_name; // NULL: none
+static const char *spared_name, *const *spared_subtree_names; // NULL: none
 
 void process_tree_spare(const char *name)
 {
     spared_name = name;
 }
 
-void process_tree_spare_subtree(const char *name)
+void process_tree_spare_subtrees(const char *const *names)
 {
-    spared_subtree_name = name;
+    spared_subtree_names = names;
 }
 
 bool process_tree_has_only_spared(struct survivor survivor)
@@ -110,10 +110,17 @@ static bool must_signal(const struct walk *walk, pid_t pid)
     if (walk->signal != SIGKILL && walk->group != 0 && getpgid(pid) == walk->group) {
         return false;
     }
-    if (walk->is_exempt != NULL && walk->is_exempt(pid)) {
-        return false;
+    return walk->is_exempt == NULL || !walk->is_exempt(pid);
+}
+
+static bool is_spared_subtree(pid_t pid)
+{
+    for (const char *const *name = spared_subtree_names; name != NULL && *name != NULL; name++) {
+        if (process_has_name(pid, *name)) {
+            return true;
+        }
     }
-    return !process_has_name(pid, spared_name);
+    return false;
 }
 
 static void visit(struct walk *walk, pid_t pid)
@@ -121,10 +128,16 @@ static void visit(struct walk *walk, pid_t pid)
     if (pid <= 0 || has_visited(walk, pid)) {
         return;
     }
-    if (walk->signal != SIGCONT && process_has_name(pid, spared_subtree_name)) {
+    if (walk->signal != SIGCONT && is_spared_subtree(pid)) {
         walk->survivor.has_spared = true;
         return;
     }
+    if (process_has_name(pid, spared_name)) {
+        walk->survivor.has_spared = true;
+        add_visited(walk, pid);
+        return;
+    }
+
     int error = kill(pid, must_signal(walk, pid) ? walk->signal : 0) == 0 ? 0 : errno;
     if (error != ESRCH && walk->survivor.error == 0) {
         walk->survivor.pid = pid;

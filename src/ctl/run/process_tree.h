@@ -11,7 +11,7 @@
 struct survivor {
     pid_t pid;       // 0: none
     int error;       // errno of kill(), or 0
-    bool has_spared; // a subtree was spared, whose processes do not count as survivors
+    bool has_spared; // a process was spared, and does not count as a survivor
 };
 
 // Signals the process group `group` first, unless it is 0, and then the other descendants of
@@ -29,13 +29,14 @@ bool process_handles_signal(pid_t pid, int signal);
 bool process_has_name(pid_t pid, const char *wanted);
 
 // From now on, this process and its children do not signal descendants with this name, but only
-// their descendants. `name` must stay valid.
+// their descendants. `name` must stay valid. A member of the signalled process group is not spared.
 void process_tree_spare(const char *name);
 
-// Likewise, but the descendants of such a process are spared too. All of them still get SIGCONT.
-void process_tree_spare_subtree(const char *name);
+// Likewise for a list of names that ends in NULL, but the descendants of such a process are spared
+// too. All of them still get SIGCONT.
+void process_tree_spare_subtrees(const char *const *names);
 
-// Whether the walk has found nothing but spared subtrees.
+// Whether the walk has found nothing but spared processes.
 bool process_tree_has_only_spared(struct survivor survivor);
 
 // Warns on standard error that a process has survived SIGKILL, and tells the user what to do.

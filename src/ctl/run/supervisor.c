@@ -120,7 +120,9 @@ static _Noreturn void become_command(const struct watch *watch, pid_t supervisor
     setsid();
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     attach_to_tether(watch->tether);
-    cgroup_enter(watch->cgroup);
+    if (watch->container == NULL) { // the kill of a cgroup would not spare Podman's monitor
+        cgroup_enter(watch->cgroup);
+    }
     set_environment(watch);
     if (getppid() != supervisor || clock_boottime_ns() >= deadline_term_ns(&watch->deadline)) {
         _exit(SUBPROCESS_NOT_STARTED);
@@ -155,6 +157,22 @@ static void start_command(struct watch *watch)
 
 // --- Stopping ------------------------------------------------------------------------------------
 
+// Many programs abort at a second SIGTERM, so none goes to the cgroup that systemd has signalled.
+static void send_term(const struct watch *watch)
+{
+    // A container's client passes the signal on.
+    bool is_relayed = watch->task->stops_descendants || watch->container != NULL;
+    if (is_relayed && watch->pid != 0) {
+        if (!watch->has_manager_signal || !cgroup_subtree_has(watch->pid)) {
+            kill(watch->pid, SIGTERM);
+        }
+    } else if (watch->has_manager_signal) {
+        process_tree_signal_except(cgroup_subtree_has, SIGTERM);
+    } else {
+        process_tree_signal(getpid(), watch->pid, SIGTERM);
+    }
+}
+
 static void terminate(struct watch *watch)
 {
     watch->start.kind = DIRECTIVE_NONE;
@@ -163,14 +181,7 @@ static void terminate(struct watch *watch)
     }
     watch->deadline.term_sent_ns = clock_boottime_ns();
     watch->report.was_terminated |= watch->pid != 0;
-    if (watch->task->stops_descendants && watch->pid != 0) {
-        kill(watch->pid, SIGTERM);
-    } else if (watch->has_manager_signal) {
-        // systemd signals the unit's cgroup, and many programs abort at a second SIGTERM.
-        process_tree_signal_except(cgroup_subtree_has, SIGTERM);
-    } else {
-        process_tree_signal(getpid(), watch->pid, SIGTERM);
-    }
+    send_term(watch);
     process_tree_signal(getpid(), watch->pid,
                         SIGCONT); // wake stopped processes, so that they act on SIGTERM
 }
@@ -200,7 +211,7 @@ static void kill_all(struct watch *watch, int64_t now_ns)
     watch->report.was_terminated |= watch->pid != 0;
     cgroup_kill(watch->cgroup);
     struct survivor survivor = process_tree_signal(getpid(), watch->pid, SIGKILL);
-    if (process_tree_has_only_spared(survivor)) {
+    if (process_tree_has_only_spared(survivor) && watch->pid == 0) {
         task_clean_up(watch->task); // it cannot wait for the end of the spared processes
         return;
     }

@@ -437,7 +437,8 @@ static int serve(struct server *server)
     curl_global_init(CURL_GLOBAL_DEFAULT); // once, instead of in each check
     // Podman's monitor exits with its container. If it is killed, the container cannot start again.
     process_tree_spare("conmon");
-    process_tree_spare_subtree(GUARDIAN_NAME);
+    static const char *const guardians[] = {GUARDIAN_NAME, NULL};
+    process_tree_spare_subtrees(guardians);
     bool is_changed = false;
     while (apply_services(server, is_changed) || !server->is_exiting) {
         wait_for_input(server);
