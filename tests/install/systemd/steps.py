@@ -11,6 +11,7 @@
   notification  delivers an incident by webhook and mail, after an outage of the servers and a power cut
   beacons   types doc/beacons.md, the agents of README.md and doc/serf.md, one after another on the same hosts
   line      runs the line of doc/election.md as a user's unit, through a stop, a crash, a reboot and a bad deployment
+  plain     runs the line in units without KillMode=, through ten reloads and ten stops, also behind a shell wrapper
   static    types the installation of the static files and their unit; without RELEASE, it builds the last commit
   fleet     types doc/fleet.md and doc/production.md: two agents, three kinds of station, a subscriber and the alerts
   members   starts, stops and kills an agent, a C program and an asyncactor node, and reads the event topic; this
@@ -45,6 +46,7 @@ import image
 import manual
 import members
 import operating
+import plain_unit
 import readme
 import notification
 import restarts
@@ -490,6 +492,7 @@ PARTS = {
     "notification": notification.STEPS,
     "beacons": beacons.STEPS,
     "line": user_unit.STEPS,
+    "plain": plain_unit.STEPS,
     "static": static_agent.STEPS,
     "fleet": fleet.STEPS,
     "members": members.STEPS,
@@ -504,7 +507,7 @@ def prepare(keep: pathlib.Path, part: str, directory: pathlib.Path) -> tuple[pat
     if part in ("package", "operating", "upgrade", "restarts"):
         packages = {image.PREVIOUS: image.released_package(keep, image.PREVIOUS), "new": image.current_package(keep)}
         system = image.guest_system(keep, packages["new"])
-    elif part in ("services", "tutorial", "line", "members"):
+    elif part in ("services", "tutorial", "line", "plain", "members"):
         packages = {"new": image.current_package(keep)}
         system = image.service_system(keep, packages["new"], directory / "shared" / "nginx")
     elif part == "notification":
