@@ -3,21 +3,20 @@
 
 import user_unit
 from clock import check
-from guest import Guest, wait
+from guest import Guest
 from image import PREVIOUS
 from services import CONFIG, TRANSPORT, Pair
 from upgrading import check_upgraded
 
 # The previous release accepts both. The second comes from the unit's variables, and from no file of the agent.
-WITHOUT_TRANSPORT = 'group web { service { exec = { "/bin/sleep", "600" } } }'
-WITHOUT_TLS = "-c /etc/actord/empty.conf -n other -t mqtt://user:secret@127.0.0.1 --ca /etc/actord/ca.pem"
+WITHOUT_TRANSPORT = 'group web { on { event = steady exec = { "/bin/true" } } }'
+EMPTY_KEY_FILE = "-c /etc/actord/empty.conf -n other -t mqtt://user:secret@127.0.0.1 --key-file="
 REFUSED = "actord.service actord@other.service"
 
 
 def install_previous(guest: Guest, configuration: str) -> None:
     guest.run(f"dpkg -i /shared/{PREVIOUS}/actord_*.deb")
     guest.write(CONFIG, configuration)
-    guest.write("/etc/actord/ca.pem", "unused")
     guest.run("systemctl start actord")
 
 
@@ -27,13 +26,14 @@ def check_modes(guest: Guest, expected: dict[str, str]) -> None:
 
 
 def sound_upgrade(pair: Pair) -> None:
-    """an upgrade restarts a sound agent, and closes only the configuration that has a URL"""
+    """an upgrade restarts a sound agent, closes the units' options with a password, and keeps the other modes"""
     guest = pair.guests[0]
     install_previous(guest, TRANSPORT + "group alone { }")
-    guest.run(f"dpkg -i {pair.package}; systemctl is-active actord")
+    guest.write("/etc/default/actord", "ACTORD_OPTS=-t mqtt://user:secret@127.0.0.1")
+    said = guest.run(f"dpkg -i {pair.package} 2>&1; systemctl is-active actord")
+    check("/etc/default/actord may hold a secret" in said, f"the upgrade does not name the file:\n{said}")
     check_upgraded(pair, guest)
-    opened = {"/etc/actord": "755 root:root", "/etc/actord/ca.pem": "644 root:root"}
-    check_modes(guest, {CONFIG: "640 root:actord", **opened})
+    check_modes(guest, {CONFIG: "644 root:root", "/etc/default/actord": "640 root:actord"})
     guest.run("apt-get purge -y actord")
 
 
@@ -42,16 +42,15 @@ def refused_upgrade(pair: Pair) -> None:
     guest = pair.guests[1]
     install_previous(guest, WITHOUT_TRANSPORT)
     guest.write("/etc/actord/empty.conf", "")
-    guest.write("/etc/default/actord", f"ACTORD_OPTS={WITHOUT_TLS}")
+    guest.write("/etc/default/actord", f"ACTORD_OPTS={EMPTY_KEY_FILE}")
     guest.run("systemctl start actord@other")
-    wait("the service", 60, lambda: guest.succeeds("pgrep -fx '/bin/sleep 600'"))
-    show = f"systemctl show -p ActiveState -p InvocationID {REFUSED} actord-serve; pgrep -fx '/bin/sleep 600'"
+    show = f"systemctl show -p ActiveState -p InvocationID {REFUSED}"
     before = guest.run(show)
     said = guest.run(f"dpkg -i {pair.package} 2>&1")
     check(guest.run(show) == before, f"a unit was restarted:\n{said}")
-    for words in ("needs `transport`", "plain text", *(f"systemctl restart '{unit}'" for unit in REFUSED.split())):
+    for words in ("needs `transport`", "name is empty", *(f"systemctl restart '{unit}'" for unit in REFUSED.split())):
         check(words in said, f"the upgrade does not say `{words}`:\n{said}")
-    check("secret" not in said, f"the upgrade prints the password:\n{said}")
+    check(":secret" not in said, f"the upgrade prints the password:\n{said}")
 
     guest.write(CONFIG, TRANSPORT + WITHOUT_TRANSPORT)
     guest.run("systemctl stop actord@other; systemctl restart actord")
