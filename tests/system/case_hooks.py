@@ -205,6 +205,21 @@ def role_webhook_is_not_held_up(world: World) -> None:
 
 
 @case(seconds=8, long_lease=True)
+def url_as_program_keeps_its_secret(world: World) -> None:
+    """A URL that stands in `exec` shows only its host: at the start, at an event, in a test and in `--check`."""
+    file = world.dir / "hooks.conf"
+    file.write_text('group g { on { event = { alert, join } exec = { "127.0.0.1:9/SECRET" } } }\n')
+    agent = start_agent(world, "a", "-c", str(file))
+    world.node("b", "--never")
+    world.await_word(agent, "hook on join: 127.0.0.1:9: .*https:// is missing")
+
+    for done in ctl(agent, "notify", "--test"), world.run("--check", "-c", str(file)):
+        said = done.stdout + done.stderr
+        check("https:// is missing" in said and "SECRET" not in said, said)
+    check(not agent.said("SECRET"), agent.log)
+
+
+@case(seconds=8, long_lease=True)
 def url_without_scheme_keeps_its_secret(world: World) -> None:
     """The log names the mistake, and only the host. A program with such a name runs once it exists, and keeps its output."""
     options = ("--on", "alert,steady,join=127.0.0.1:9/SECRET", "--on", "alert,steady=hooks.d/note",

@@ -231,7 +231,7 @@ static void print_action(const struct hook_action *task, const char *name)
         count++;
     }
     if (task->words != NULL) {
-        printf(": %s with %d argument%s", printable_text(task->words[0]).text, count - 1,
+        printf(": %s with %d argument%s", hook_program_name(task).text, count - 1,
                count == 2 ? "" : "s");
     } else {
         printf(": %s", name);

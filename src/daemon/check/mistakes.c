@@ -411,7 +411,7 @@ static void review_shell_command(const struct review *review, const char *where,
 {
     if (hook_action_is_bare_url(task)) {
         diagnostics_add(review->warnings, where,
-                        "the action that begins with \"%s\" is a shell command, but " HOOK_BARE_URL,
+                        "the action that begins with \"%s\" is a command, but " HOOK_BARE_URL,
                         hook_receiver_name(task).text);
     }
 }
@@ -427,7 +427,7 @@ static void review_program(const struct review *review, const char *where,
     const char *defect = path_program_defect(program);
     if (defect != NULL) {
         diagnostics_add(review->warnings, where, "cannot run %s: %s; correct it, or install it",
-                        printable_text(program).text, defect);
+                        hook_program_name(task).text, defect);
     }
 }
 

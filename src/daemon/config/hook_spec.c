@@ -229,12 +229,25 @@ const char *hook_action_shell_command(const struct hook_action *task)
     return strcmp(words[0], "/bin/sh") == 0 && strcmp(words[1], "-c") == 0 ? words[2] : NULL;
 }
 
-// Copies the action's shell command without the blanks around it. Returns false unless the command
-// is a single word.
+// Returns the action's program if that has no argument, and has a path, query or login if it is
+// read as a URL. Otherwise returns NULL.
+static const char *program_with_secret(const struct hook_action *task)
+{
+    if (task->words == NULL || task->words[1] != NULL) {
+        return NULL;
+    }
+    return strpbrk(task->words[0], "/?@") != NULL ? task->words[0] : NULL;
+}
+
+// Copies the action's shell command or such a program, without the blanks around it. Returns false
+// unless that is a single word.
 static bool copy_only_word(const struct hook_action *task, char word[PATH_MAX])
 {
     static const char blanks[] = " \t\r\n";
     const char *command = hook_action_shell_command(task);
+    if (command == NULL) {
+        command = program_with_secret(task);
+    }
     if (command == NULL) {
         return false;
     }
@@ -315,6 +328,14 @@ struct printable hook_action_name(const struct hook_action *task)
     snprintf(url, sizeof url, "%.*s%.*s", (int)(strstr(task->url, "//") + 2 - task->url), task->url,
              (int)strcspn(host, "?#"), host);
     return printable_text(url);
+}
+
+struct printable hook_program_name(const struct hook_action *task)
+{
+    if (hook_action_shell_command(task) == NULL && hook_action_is_bare_url(task)) {
+        return bare_url_name(task, "/?#");
+    }
+    return printable_text(task->words[0]);
 }
 
 struct printable hook_receiver_name(const struct hook_action *task)

@@ -75,11 +75,15 @@ bool hook_action_equal(const struct hook_action *a, const struct hook_action *b)
 // Returns the command that the action passes to /bin/sh, or NULL for any other action.
 const char *hook_action_shell_command(const struct hook_action *task);
 
-// Whether the action is a shell command that looks like a URL without a scheme, such as host/path,
-// and names no program at this moment. The shell would print the URL, whose path is often a secret.
+// Whether the action is a command that looks like a URL without a scheme, such as host/path, and
+// names no program at this moment. An error would show the URL, whose path is often a secret.
 bool hook_action_is_bare_url(const struct hook_action *task);
 
 #define HOOK_BARE_URL "there is no such program; if it is a URL, https:// is missing at its start"
+
+// Returns the action's first word, or only the host if that word looks like a URL. The action must
+// have words.
+struct printable hook_program_name(const struct hook_action *task);
 
 // Returns a name for the log: the program, the shell command, or the URL without credentials, query
 // and fragment.

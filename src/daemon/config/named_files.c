@@ -94,7 +94,7 @@ static void check_program(const char *name, const struct hook_action *task,
 {
     const char *program = task->words != NULL ? task->words[0] : "";
     if (strchr(program, '/') != NULL && access(program, X_OK) != 0) {
-        diagnostics_add(warnings, name, "cannot run %s: %s", printable_text(program).text,
+        diagnostics_add(warnings, name, "cannot run %s: %s", hook_program_name(task).text,
                         strerror(errno));
     }
 }
