@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "job.h"
 
-#include "base/os/signals.h"
 #include "daemon/base/log.h"
 #include "daemon/config/job_settings.h"
 #include "daemon/hooks/child.h"
@@ -109,8 +108,11 @@ static _Noreturn void become_runner(const char *program, const struct settings *
     // A terminal's signals reach only the agent, which counts them.
     setsid();
     prctl(PR_SET_PDEATHSIG, SIGTERM);
-    sigprocmask(SIG_SETMASK, mask, NULL);
-    signal_mask_one(SIG_BLOCK, SIGHUP); // it would end a runner that is still starting
+
+    // SIGHUP stays blocked, because the agent may have forwarded one already.
+    sigset_t blocked = *mask;
+    sigaddset(&blocked, SIGHUP);
+    sigprocmask(SIG_SETMASK, &blocked, NULL);
     if (getppid() == agent && prepare_runner(settings)) {
         execv(program, (char *const *)words);
         dprintf(STDERR_FILENO, "actord: cannot run %s: %s\n", program, strerror(errno));
