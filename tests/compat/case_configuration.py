@@ -13,11 +13,11 @@ from world import World
 def build_reader(world: World) -> pathlib.Path:
     program = world.dir / "print_settings"
     sources = [path for path in (SOURCE / "src/daemon/config").glob("*.c") if not path.name.endswith("_stub.c")]
-    sources += [SOURCE / "src/service/agent/config/service_section.c", SOURCE / "src/base/os/secret_file.c"]
+    sources += [SOURCE / "src/service/agent/config/service_section.c"]
+    sources += [SOURCE / f"src/base/os/{name}.c" for name in ("ip_prefix", "path", "secret_file")]
     sources += [SOURCE / f"src/daemon/devices/rules/watch_{name}.c" for name in ("families", "spec")]
     sources += [SOURCE / f"src/base/format/{name}.c" for name in ("duration", "url", "shard_layout", "edit_distance")]
-    compile_c("-D_GNU_SOURCE", "-DHAVE_CURL", f"-I{SOURCE}/src", HERE / "print_settings.c", *sources,
-              SOURCE / "src/base/os/ip_prefix.c", *LINK_FLAGS,
+    compile_c("-D_GNU_SOURCE", "-DHAVE_CURL", f"-I{SOURCE}/src", HERE / "print_settings.c", *sources, *LINK_FLAGS,
               "-lconfuse", "-ljansson", "-lm", "-o", program)
     return program
 
