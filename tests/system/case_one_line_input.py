@@ -54,7 +54,8 @@ def interrupt(world, *lines):
     world.broker.kill()
     world.wait("the end of the commands", 10, lambda: not any(line.is_running() for line in lines))
     world.broker.start()
-    world.wait("the restart", 2 * START, lambda: all(len(line.times("started")) > n for line, n in zip(lines, counts)))
+    before = list(zip(lines, counts, strict=True))
+    world.wait("the restart", 2 * START, lambda: all(len(line.times("started")) > n for line, n in before))
 
 
 def await_starts(world, *lines):

@@ -71,7 +71,8 @@ def line_warns_of_a_container(world: World) -> None:
     """The warning follows the first line of the log, and names the remedies."""
     subprocess.run(["install", "/dev/stdin", world.dir / "docker"], input=b"#!/bin/sh\n", check=True)
     line = Job(world).line([world.dir / "docker", "compose", "up"], url=NO_BROKER)
-    world.await_word(line, "warning: .*two hosts; .*`docker run`.* run actord inside the container, or declare a service")
+    remedy = "`docker run`.* run actord inside the container, or declare a service"
+    world.await_word(line, f"warning: .*two hosts; .*{remedy}")
     check("actorctl -s" in line.log[0], line.log)
 
 
