@@ -1,7 +1,7 @@
-// SPDX-License-Identifier: MIT Decides which agent publishes a member's join or leave on the event
-// topic, and when (rules T4, T5, T7 and T8). Every agent with a topic queues the changes that
-// member_register.c has decided, in `m->changes`. The agents then act in a fixed order, so normally
-// only the first publishes.
+// SPDX-License-Identifier: MIT
+// Decides which agent publishes a member's join or leave on the event topic, and when (rules T4,
+// T5, T7 and T8). Every agent with a topic queues the changes that member_register.c has decided,
+// in `m->changes`. The agents then act in a fixed order, so normally only the first publishes.
 //
 // That order is the "agent rank": the number of present agents that come before this one. First
 // come the agents whose own join is on the topic, then the other publishing agents, then those that
