@@ -218,8 +218,8 @@ def mixed_switch_to_hold(world: World) -> None:
         for name in "ab":
             await_pair()
             lines[name].terminate()
-            # This build's line ends by the signal, because its command does not exit with 0.
-            lines[name].expect(0 if settings[name][1] is old else -signal.SIGTERM, 15)
+            # The line ends by the signal, because its command does not exit with 0.
+            lines[name].expect(-signal.SIGTERM, 15)
             settings[name] = setting
             start(name)
             for _ in "ab":
