@@ -138,7 +138,13 @@ static void visit(struct walk *walk, pid_t pid)
         return;
     }
 
-    int error = kill(pid, must_signal(walk, pid) ? walk->signal : 0) == 0 ? 0 : errno;
+    // The signal 0 only tests whether the process lives.
+    int number = 0;
+    if (must_signal(walk, pid)) {
+        number = walk->signal;
+    }
+
+    int error = kill(pid, number) == 0 ? 0 : errno;
     if (error != ESRCH && walk->survivor.error == 0) {
         walk->survivor.pid = pid;
         walk->survivor.error = error;

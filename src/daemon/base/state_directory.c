@@ -119,13 +119,19 @@ static void choose_folder(char name[STATE_NAME_BYTES], const char *parent, const
 // An epoch fences a resource outside the group, so it must also grow on another transport.
 static bool create_default(const char *transport, const char *prefix)
 {
+    if (transport == NULL) {
+        transport = "local:";
+    }
+    if (prefix == NULL) {
+        prefix = "actor";
+    }
+
     char name[STATE_NAME_BYTES];
     if (!find_base(state) || !enter(state, "actord")) {
         return false;
     }
     memcpy(epochs, state, sizeof epochs);
-    choose_folder(name, state,
-                  transport != NULL ? transport : "local:", prefix != NULL ? prefix : "actor");
+    choose_folder(name, state, transport, prefix);
     return enter(state, name) && enter(epochs, "epochs");
 }
 
