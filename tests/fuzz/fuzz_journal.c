@@ -71,7 +71,7 @@ static void read_changes(struct journal *journal)
 
 static void read_outages(const struct journal *journal, enum outage_view view)
 {
-    struct outages *outages = outages_new(&(struct outage_query){1200, 9000, 0, 2, view});
+    struct outages *outages = outages_new(&(struct outage_query){1200, 9000, 0, 2, view, 0});
     bool has_more;
     outages_add_subject(outages, &(struct outage_subject){.name = "a", .is_station = true});
     segments_scan(journal_segments(journal), JOURNAL_ORIGIN, journal_end(journal), outages_add_line,

@@ -95,6 +95,33 @@ def recent_outages_name_the_site(world: World) -> None:
     check(recent() == expected, f"after a restart: {recent()}")
 
 
+@case(seconds=10, timing=TOLERANT, long_lease=True)
+def large_outage_has_all_its_names(world: World) -> None:
+    """A request says how many names it wants, and JSON and CSV have all. An entry counts its muted names."""
+    world.start_broker()
+    topic, agent = Subscriber(world, stations=True), start_keeper(world, *OPTIONS)
+    plugs = [f"plug-in-the-southern-hall-{number}" for number in range(1, 36)]
+    for kind, how in ("join", {}), ("leave", {"gone": "lost"}):
+        for name in plugs:
+            report(topic.tap, name, **how)
+        topic.expect(kind, plugs)
+    report(topic.tap, plugs[0])
+    topic.expect("join", plugs[:1])
+    check(ctl(agent, "mute", *plugs[:3]).returncode == 0, "the mute has failed")
+
+    def entries():
+        return ask(agent, "outages", "--recent")["outages"]
+
+    world.wait("all names", 5, lambda: sorted(entry["names"] for entry in entries()) == [plugs[:1], plugs[1:]])
+    check(sorted((entry["missing"], entry["muted"]) for entry in entries()) == [(0, 0), (34, 2)], entries())
+    cells = sorted(row["NAMES"] for row in table(agent, "outages", "--recent"))
+    check(cells == [plugs[0], ", ".join(plugs[1:])], f"CSV has {cells}")
+    path = "/v1/groups/g/outages/recent"
+    counts = [len(api.ask(agent.socket, path + query)[1]["largest"]["names"]) for query in ("", "?names=2")]
+    check(counts == [20, 2], f"the requests get {counts} names")
+    check(api.ask(agent.socket, f"{path}?names=0")[0] == 400, "a bad number of names is accepted")
+
+
 @case(seconds=30, timing=TOLERANT, long_lease=True)
 def returning_agent_has_the_same_outages(world: World) -> None:
     """A member and a station return and fail again while one agent is stopped. Both agents then list the same times."""

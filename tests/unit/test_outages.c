@@ -28,7 +28,7 @@ static void add_subject(const char *name, const char *reason, int64_t since)
 static void ask_for_x(int64_t from, const char *reason, int64_t since)
 {
     outages = outages_new(
-        &(struct outage_query){from * MS_PER_S, 1000 * MS_PER_S, 0, 10, OUTAGES_OF_SUBJECT});
+        &(struct outage_query){from * MS_PER_S, 1000 * MS_PER_S, 0, 10, OUTAGES_OF_SUBJECT, 0});
     add_subject("x", reason, since);
 }
 
@@ -282,8 +282,8 @@ TEST(closed_outage_has_the_length_of_its_record,
     const bool is_grouped = _i % 2 != 0, is_plain = _i % 4 < 2;
     const char *quoted = is_plain ? "x1" : "x\\\",1";
     char line[200];
-    outages = outages_new(&(struct outage_query){0, 1000 * MS_PER_S, 0, 10,
-                                                 is_grouped ? OUTAGES_RECENT : OUTAGES_OF_SUBJECT});
+    outages = outages_new(&(struct outage_query){
+        0, 1000 * MS_PER_S, 0, 10, is_grouped ? OUTAGES_RECENT : OUTAGES_OF_SUBJECT, 0});
     add_subject(is_plain ? "x1" : "x\",1", NULL, 0);
     hear(0, true, true);
     snprintf(line, sizeof line, "[\"absence\",600000,13,%s,0,0,\"lost\",\"\",\"%s\"]\n",
@@ -310,7 +310,7 @@ TEST(ranking_is_by_count_and_then_by_time, .loops = 3)
 {
     static const char *const ranks[] = {"twice", "long", "brief", "steady"};
     outages =
-        outages_new(&(struct outage_query){0, 1000 * MS_PER_S, (size_t)_i, 1, OUTAGES_RANKING});
+        outages_new(&(struct outage_query){0, 1000 * MS_PER_S, (size_t)_i, 1, OUTAGES_RANKING, 0});
     for (int i = 3; i >= 0; i--) {
         add_subject(ranks[i], NULL, 0);
     }
@@ -330,8 +330,8 @@ TEST(ranking_is_by_count_and_then_by_time, .loops = 3)
 // In the ranking, and alone.
 TEST(dropped_name_keeps_its_outages, .loops = 2)
 {
-    outages = outages_new(&(struct outage_query){0, 1000 * MS_PER_S, 0, 10,
-                                                 _i == 0 ? OUTAGES_RANKING : OUTAGES_OF_SUBJECT});
+    outages = outages_new(&(struct outage_query){
+        0, 1000 * MS_PER_S, 0, 10, _i == 0 ? OUTAGES_RANKING : OUTAGES_OF_SUBJECT, 0});
     if (_i == 1) {
         outages_add_subject(outages, &(struct outage_subject){.name = "x", .is_dropped = true});
     }
@@ -360,7 +360,7 @@ enum { GROUPS_END = 100000 };
 static void add_fleet(size_t offset, size_t limit, const char *names)
 {
     outages = outages_new(
-        &(struct outage_query){0, GROUPS_END * MS_PER_S, offset, limit, OUTAGES_RECENT});
+        &(struct outage_query){0, GROUPS_END * MS_PER_S, offset, limit, OUTAGES_RECENT, 0});
     for (; *names != '\0'; names += 2 + (names[2] == ' ')) {
         char name[] = {names[0], names[1], '\0'}, details[64];
         snprintf(details, sizeof details, "{\"tags\":{\"site\":\"%c\"},\"version\":\"%c\"}", *name,
@@ -523,7 +523,7 @@ TEST(outage_with_an_unknown_end_is_as_long_as_was_heard, .loops = 2)
 {
     const int from = _i == 0 ? 0 : 600;
     outages = outages_new(
-        &(struct outage_query){from * MS_PER_S, 1000 * MS_PER_S, 0, 10, OUTAGES_RECENT});
+        &(struct outage_query){from * MS_PER_S, 1000 * MS_PER_S, 0, 10, OUTAGES_RECENT, 0});
     add_subject("x", NULL, 0);
     hear(0, true, true);
     record(100, true, 100, 0);

@@ -10,6 +10,7 @@
 
 #include <math.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -155,6 +156,22 @@ static struct phrase describe_causes(const json_t *group)
     return why;
 }
 
+static void add_all_names(struct columns *table, const json_t *group)
+{
+    const json_t *names = json_object_get(group, "names");
+    char *text = NULL;
+    size_t len;
+    FILE *out = open_memstream(&text, &len);
+    if (out != NULL) {
+        for (size_t i = 0; json_is_string(json_array_get(names, i)); i++) {
+            fprintf(out, "%s%s", i > 0 ? ", " : "", json_string_value(json_array_get(names, i)));
+        }
+        fclose(out);
+    }
+    columns_add(table, text);
+    free(text);
+}
+
 static void add_group(struct columns *table, const json_t *group, bool is_for_person)
 {
     const bool is_end_unknown = strcmp(rest_text(group, "end"), "unknown") == 0;
@@ -165,6 +182,9 @@ static void add_group(struct columns *table, const json_t *group, bool is_for_pe
     columns_add(table, duration_cell(group, "length_s", is_for_person).text);
     columns_add(table, describe_names(group).text);
     columns_add(table, describe_causes(group).text);
+    if (table->is_csv) {
+        add_all_names(table, group);
+    }
 }
 
 static void print_summary(FILE *out, const struct args *args, const json_t *page,
@@ -202,9 +222,11 @@ static void print_table(const struct args *args, const json_t *page, const json_
     static const struct columns outages = {
         .headings = {"FROM", "UNTIL", "MISSING", "REASON", "ABSENT", "CAUSE"}};
     static const struct columns groups = {.headings = {"FROM", "UNTIL", "LENGTH", "WHO", "WHY"}};
+    static const struct columns csv_groups = {
+        .headings = {"FROM", "UNTIL", "LENGTH", "WHO", "WHY", "NAMES"}};
     struct columns table = args->count == 0 ? ranking : outages;
     if (args->is_recent) {
-        table = groups;
+        table = args->is_csv ? csv_groups : groups;
     }
     table.is_csv = args->is_csv;
     print_summary(args->is_csv ? stderr : stdout, args, page, rows);
@@ -262,8 +284,9 @@ int cmd_outages(const struct agent *agent, const struct args *args)
     if (escaped == NULL) {
         return fail(STATUS_REFUSED, "out of memory");
     }
-    snprintf(resource, sizeof resource, "/outages%s?limit=10000&since=%.0f%s%s",
-             args->is_recent ? "/recent" : "",
+    const bool wants_all_names = args->is_recent && (args->is_json || args->is_csv);
+    snprintf(resource, sizeof resource, "/outages%s?limit=10000%s&since=%.0f%s%s",
+             args->is_recent ? "/recent" : "", wants_all_names ? "&names=1000000" : "",
              args->since_s > 0 ? args->since_s : (double)SINCE_DEFAULT_S,
              args->count > 0 ? "&name=" : "", escaped);
     curl_free(escaped);

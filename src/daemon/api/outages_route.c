@@ -19,6 +19,7 @@
 enum {
     LIMIT_DEFAULT = 100,
     LIMIT_MAX = 10000,
+    NAMES_MAX = 1000000,
     SINCE_DEFAULT_S = 7 * 86400,
     SINCE_MAX_S = 1000000000,
     JOBS_MAX = 4,
@@ -122,7 +123,8 @@ static struct outage_subject subject_of(const struct name_view *view)
                                    .reason = view->reason,
                                    .since_ms = view->since_ms,
                                    .details = view->details,
-                                   .is_station = view->is_station};
+                                   .is_station = view->is_station,
+                                   .is_muted = view->is_muted};
 }
 
 // `only` is NULL for all names.
@@ -195,14 +197,17 @@ static bool take_number(const char **text, char last, uint64_t max, uint64_t *nu
 static const char *parse_query(const struct request *request, struct job *job)
 {
     const char *since = request_query(request, "since"), *limit = request_query(request, "limit");
-    const char *after = request_query(request, "after");
-    uint64_t since_s = SINCE_DEFAULT_S, count = LIMIT_DEFAULT, offset = 0;
+    const char *after = request_query(request, "after"), *names = request_query(request, "names");
+    uint64_t since_s = SINCE_DEFAULT_S, count = LIMIT_DEFAULT, offset = 0, names_max = 0;
     uint64_t until_ms = (uint64_t)clock_realtime_ms();
     if (since != NULL && !take_number(&since, '\0', SINCE_MAX_S, &since_s)) {
         return "since must be a number of seconds from 1 to 1000000000";
     }
     if (limit != NULL && !take_number(&limit, '\0', LIMIT_MAX, &count)) {
         return "limit must be a number from 1 to 10000";
+    }
+    if (names != NULL && !take_number(&names, '\0', NAMES_MAX, &names_max)) {
+        return "names must be a number from 1 to 1000000";
     }
     if (after != NULL && after[0] != '\0') {
         bool is_valid = take_number(&after, '-', job->end, &job->end) &&
@@ -216,6 +221,7 @@ static const char *parse_query(const struct request *request, struct job *job)
     job->query.from_ms = job->query.until_ms - (int64_t)since_s * MS_PER_S;
     job->query.offset = (size_t)offset;
     job->query.limit = (size_t)count;
+    job->query.names_max = (size_t)names_max;
     return NULL;
 }
 

@@ -15,7 +15,7 @@ enum {
     REPEAT_MS = 60 * 60 * 1000,
     DAY_MS = 24 * 60 * 60 * 1000,
     OPEN_GROUPS_MAX = 16, // an outage without a trait is compared with so many of the latest groups
-    NAMES_SHOWN = 20,
+    NAMES_DEFAULT = 20,
 };
 
 // Groups, links and items are numbered from 1, so that 0 means none.
@@ -32,6 +32,7 @@ enum standing { STANDING_UNKNOWN, STANDING_PRESENT, STANDING_MISSING };
 
 struct name {
     const char *text, *tags;
+    bool is_muted;
     enum standing standing;
     uint32_t item;          // its outage, while it is missing
     uint32_t repeats_group; // of its last outage, if no other name was in that
@@ -66,6 +67,7 @@ struct group {
 struct outage_groups {
     struct buffer names, items, steps, links, groups;
     struct trait_census census;
+    size_t names_max; // that the page lists for each group
     bool lacks_memory;
 };
 
@@ -136,9 +138,11 @@ void outage_groups_add(struct outage_groups *g, const struct outage *outage)
     }
 }
 
-void outage_groups_add_name(struct outage_groups *g, const char *name, const char *tags)
+void outage_groups_add_name(struct outage_groups *g, const char *name, const char *tags,
+                            bool is_muted)
 {
-    append(g, &g->names, &(struct name){.text = name, .tags = tags}, sizeof(struct name));
+    const struct name added = {.text = name, .tags = tags, .is_muted = is_muted};
+    append(g, &g->names, &added, sizeof added);
 }
 
 // --- Names that share a trait --------------------------------------------------------------------
@@ -463,11 +467,22 @@ static json_t *names_json(const struct outage_groups *g, const struct group *gro
     }
     qsort(texts, count, sizeof *texts, compare_texts);
     json_t *names = json_array();
-    for (uint32_t i = 0; i < MIN(count, NAMES_SHOWN); i++) {
+    for (uint32_t i = 0; i < MIN(count, g->names_max); i++) {
         json_array_append_new(names, json_string(texts[i]));
     }
     free(texts);
     return names;
+}
+
+// Only an outage that lasts can count, since the journal has no mutes.
+static int count_muted(const struct outage_groups *g, const struct group *group)
+{
+    int count = 0;
+    for (uint32_t i = 0; i < group->count; i++) {
+        const struct outage *outage = &group->items[i]->outage;
+        count += outage->end == OUTAGE_LASTS && name_of(g, outage->name)->is_muted;
+    }
+    return count;
 }
 
 static void count_word(json_t *counts, const char *word)
@@ -497,12 +512,12 @@ static json_t *group_json(const struct outage_groups *g, const struct group *gro
         missing += outage->end == OUTAGE_LASTS;
     }
     json_object_set_new(shared, "total", json_integer(group->holders));
-    return json_pack("{s:s, s:b, s:s?, s:s, s:f, s:i, s:i, s:i, s:o, s:o?, s:o, s:o}", "from",
-                     from.text, "earlier", first->began_earlier, "until",
-                     end == OUTAGE_RETURNED ? until.text : NULL, "end", ends[end], "length_s",
-                     (double)length_ms / (double)MS_PER_S, "count", (int)group->count, "total",
-                     (int)count_names(group), "missing", missing, "names", names_json(g, group),
-                     "shared", shared, "causes", causes, "reasons", reasons);
+    return json_pack(
+        "{s:s, s:b, s:s?, s:s, s:f, s:i, s:i, s:i, s:i, s:o, s:o?, s:o, s:o}", "from", from.text,
+        "earlier", first->began_earlier, "until", end == OUTAGE_RETURNED ? until.text : NULL, "end",
+        ends[end], "length_s", (double)length_ms / (double)MS_PER_S, "count", (int)group->count,
+        "total", (int)count_names(group), "missing", missing, "muted", count_muted(g, group),
+        "names", names_json(g, group), "shared", shared, "causes", causes, "reasons", reasons);
 }
 
 static int compare_newest_first(const void *left, const void *right)
@@ -566,6 +581,7 @@ json_t *outage_groups_page(struct outage_groups *g, const struct outage_page *pa
     if (count > 0) {
         form_groups(g, items, count);
     }
+    g->names_max = page->names_max != 0 ? page->names_max : NAMES_DEFAULT;
     *matches = select_groups(g, page->from_ms);
     json_t *result = page_json(g, page, *matches);
     free(items);

@@ -32,11 +32,13 @@ void outage_groups_add_arrival(struct outage_groups *groups, uint32_t name, int6
 void outage_groups_add(struct outage_groups *groups, const struct outage *outage);
 
 // Add every name that these numbers refer to, with its latest tags, at any time before the page.
-void outage_groups_add_name(struct outage_groups *groups, const char *name, const char *tags);
+void outage_groups_add_name(struct outage_groups *groups, const char *name, const char *tags,
+                            bool is_muted);
 
 struct outage_page {
     int64_t from_ms, until_ms; // groups that have ended before this period are left out
     size_t offset, limit;
+    size_t names_max; // to list for each group; 0: the default
 };
 
 // Call this once. Returns `matches`, `outages` and `largest`, or NULL if memory has run out.

@@ -49,7 +49,7 @@ struct item {
 
 struct tally {
     char name[REGISTER_NAME_BYTES];
-    bool may_end, has_ended, is_dropped, is_station;
+    bool may_end, has_ended, is_dropped, is_station, is_muted;
     size_t details_at;  // in the `details` of all subjects, from 1; 0: it has none
     const char *tags;   // of its last line that had some; only for the groups
     const char *reason; // the subject's present state
@@ -751,10 +751,10 @@ static json_t *recent_json(struct outages *o, size_t *total)
         if (tally->details_at != 0) {
             tags = keep_tags(o, (const char *)o->details.bytes + tally->details_at - 1, tags);
         }
-        outage_groups_add_name(o->groups, tally->name, tags);
+        outage_groups_add_name(o->groups, tally->name, tags, tally->is_muted);
     }
     const struct outage_page range = {window_start(o), o->query.until_ms, o->query.offset,
-                                      o->query.limit};
+                                      o->query.limit, o->query.names_max};
     json_t *page = outage_groups_page(o->groups, &range, total);
     const double unknown_s = to_seconds(unknown_ms(o, o->heard_ms[JOURNAL_MEMBERS]));
     if (json_object_set_new(page, "unknown_s", json_real(unknown_s)) != 0) {
@@ -900,6 +900,7 @@ void outages_add_subject(struct outages *o, const struct outage_subject *subject
                           .has_ended = subject->has_ended,
                           .is_dropped = subject->is_dropped,
                           .is_station = subject->is_station,
+                          .is_muted = subject->is_muted,
                           .reason = subject->reason,
                           .since_ms = subject->since_ms};
     if (o->groups != NULL && subject->details != NULL) {

@@ -13,6 +13,7 @@ struct outage_subject {
     int64_t since_ms;
     const char *details; // compact JSON, which is copied; or NULL
     bool is_station;
+    bool is_muted;
     bool may_end;    // a program, whose graceful ends are no outages
     bool has_ended;  // it is offline, but not missing
     bool is_dropped; // the register lacks the name, so only the journal's lines count
@@ -28,6 +29,7 @@ struct outage_query {
     int64_t from_ms, until_ms;
     size_t offset, limit; // of the page
     enum outage_view view;
+    size_t names_max; // as in struct outage_page
 };
 
 struct outages;
