@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The short path: one call joins a group and reports its changes, and one call leaves it.
-// Logins and TLS files go into the URL. For encryption keys and other settings, use actor.h.
+// Logins and TLS files go into the URL. The callback `configure` sets keys, labels and the rest.
 #ifndef ASYNCACTOR_MEMBER_H
 #define ASYNCACTOR_MEMBER_H
 
@@ -11,8 +11,8 @@ extern "C" {
 #endif
 
 // Any member may be NULL, and later releases add members at the end, so zero the whole struct.
-// The callbacks run one at a time in a thread of the library, possibly before actor_join() has
-// returned, and must not block. Their strings are valid during the call.
+// The callbacks other than `configure` run one at a time in a thread of the library, possibly
+// before actor_join() has returned, and must not block. Their strings are valid during the call.
 struct actor_callbacks {
     // The steady leader has changed. `name` is "" while none is known. A stalled process learns of
     // a change late, so guard each protected action with actor_may_act(). Until the program
@@ -58,6 +58,14 @@ struct actor_callbacks {
     void (*ended)(void *context, const char *cause);
     // This node never becomes the steady leader, even if no other node asks for the role.
     bool never;
+    // Runs once inside actor_join(), after its arguments and the members above have been applied.
+    // It may call any setter, such as actor_link_config_set_keys() for the group's key and
+    // actor_link_config_set_tag() for a label. A setter that fails makes actor_join() fail. The
+    // library owns both configurations, which are valid during the call.
+    void (*configure)(void *context, struct actor_link_config *node, struct actor_config *group);
+    // Gives all labels of another member as "key=value", followed by NULL. Runs after that member's
+    // `join`, and at each change. The list is empty until the member's announcement has arrived.
+    void (*labels)(void *context, const char *name, const char *const *labels);
 };
 
 // actor_join(url, group, name, callbacks) joins a group in a new thread. NULL selects a default:

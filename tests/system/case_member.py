@@ -3,6 +3,7 @@
 
 import os
 import signal
+from collections.abc import Callable
 
 import api
 import manual
@@ -10,7 +11,7 @@ from case_presence import await_said
 from case_serf import start_agents
 from cases import SERF, case
 from clock import check, check_duration, now, wait_until
-from ctl import ctl
+from ctl import ctl, start_agent
 from lan import Lan
 from member_program import start_listener, start_member
 from processes import ACTORD, ROOT, Node
@@ -26,9 +27,10 @@ def await_lines(world: World, node: Node, *lines: str) -> None:
     check(sorted(node.log) == sorted(lines), f"{node.name} has printed {node.log}")
 
 
-def start_readme_program(world: World) -> Node:
+def start_readme_program(world: World, edit: Callable[[str], str] = str) -> Node:
     """Builds and runs the README's program with the command below it, on the world's transport."""
     source, command = manual.blocks("readme-member")
+    source = edit(source)
     (world.dir / "sensor.c").write_text(source.replace("mqtt://broker.example", world.url))
     library = ACTORD.parent / ".libs"
     paths = (f"CPATH={ROOT}/include", f"LIBRARY_PATH={library}", f"LD_LIBRARY_PATH={library}")
@@ -82,6 +84,32 @@ def member_of_readme(world: World) -> None:
     await_changes("join: a")
     agent.terminate()
     await_changes("join: a", "leave: a")
+
+
+@case(seconds=20, timing=DEFAULTS)
+def member_of_readme_with_a_key(world: World) -> None:
+    """With the manual's additions, the README's program and an agent with a key see each other's labels."""
+    world.start_broker()
+    key, config = world.dir / "key", world.dir / "a.conf"
+    key.touch(0o600)
+    key.write_text(os.urandom(32).hex())
+    config.write_text('tag = { "site=north" }\n')
+    agent = start_agent(world, "a", "--key-file", str(key), "-c", str(config), groups=("office",))
+
+    def add_key(source: str) -> str:
+        functions = manual.block("library-key").replace("/etc/actord/group.key", str(key))
+        members = ".configure = configure, .labels = labels"
+        check(f"`{members}`" in (ROOT / "doc/library.md").read_text(), "the manual names other members")
+        return source.replace("int main", functions + "int main").replace(".join = ", members + ", .join = ")
+
+    program = start_readme_program(world, add_key)
+    world.wait("the agent's label", 15, lambda: "a has site=north" in program.log)
+    world.wait("the program's label", 5, lambda: "role=sensor" in ctl(agent, "members").stdout)
+    config.write_text('tag = { "site=south" }\n')
+    ctl(agent, "reload")
+    world.wait("the changed label", 10, lambda: "a has site=south" in program.log)
+    lines = [line for line in list(program.log) if not line.startswith(("leader: ", "polling "))]
+    check(lines == ["join: a", "a has site=north", "a has site=south"], program.log)
 
 
 @case(seconds=140, timing=DEFAULTS)

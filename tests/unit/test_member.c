@@ -132,6 +132,115 @@ TEST(bad_lease_is_refused_unless_beyond_the_size, .loops = 4)
     ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
 }
 
+CASE("configure and labels");
+
+static void configure_cycle(void *context, struct actor_link_config *node,
+                            struct actor_config *group)
+{
+    (void)context, (void)node;
+    actor_config_set_cycle(group, INT64_C(20000000000));
+}
+
+// The struct of release 0.14.0 ends with `never` and its padding.
+TEST(configure_overrides_the_members_unless_beyond_the_size, .loops = 2)
+{
+    const struct actor_callbacks callbacks = {.cycle = 30, .configure = configure_cycle};
+    size_t size = _i == 0 ? offsetof(struct actor_callbacks, configure) : sizeof callbacks;
+    struct actor *actor = actor_join_sized(url, "g", "a", &callbacks, size);
+    struct actor_params params = {0};
+    actor_params(actor, &params);
+    ck_assert_int_eq(params.cycle_ns, (_i == 0 ? 30 : 20) * INT64_C(1000000000));
+    ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
+}
+
+static void configure_bad_key(void *context, struct actor_link_config *node,
+                              struct actor_config *group)
+{
+    (void)context, (void)group;
+    actor_link_config_set_keys(node, "");
+}
+
+TEST(failed_setter_in_configure_fails_the_join)
+{
+    const struct actor_callbacks callbacks = {
+        .context = logged, .log = note_log, .configure = configure_bad_key};
+    ck_assert_ptr_null(actor_join(url, "g", "a", &callbacks));
+    ck_assert_msg(strstr(logged, "actor_link_config_set_keys") != NULL, "%s", logged);
+}
+
+static void configure_site(void *site, struct actor_link_config *node, struct actor_config *group)
+{
+    (void)group;
+    if (site != NULL) {
+        actor_link_config_set_tag(node, "site", site);
+        actor_link_config_set_tag(node, "role", "pump");
+    }
+}
+
+static void append(const char *text)
+{
+    size_t len = strlen(logged);
+    snprintf(logged + len, sizeof logged - len, "%s ", text);
+}
+
+static void note_join(void *context, const char *name)
+{
+    (void)context, (void)name;
+    append("join");
+}
+
+static void note_leave(void *context, const char *name)
+{
+    (void)context, (void)name;
+    append("leave");
+    sem_post(&called);
+}
+
+static void note_labels(void *context, const char *name, const char *const *labels)
+{
+    (void)context;
+    append(name);
+    for (; *labels != NULL; labels++) {
+        append(*labels);
+    }
+    sem_post(&called);
+}
+
+TEST(labels_follow_each_join)
+{
+    const struct actor_callbacks callbacks = {
+        .join = note_join, .leave = note_leave, .labels = note_labels};
+    struct actor *actor = actor_join(url, "g", "a", &callbacks);
+    char *const sites[] = {"north", "north", NULL};
+    for (size_t i = 0; i < sizeof sites / sizeof *sites; i++) {
+        const struct actor_callbacks labelled = {.context = sites[i], .configure = configure_site};
+        struct actor *other = actor_join(url, "g", "b", &labelled);
+        sem_wait(&called);
+        ck_assert_int_eq(actor_leave(other), ACTOR_OK);
+        sem_wait(&called);
+    }
+    ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
+    ck_assert_str_eq(logged, "join b site=north role=pump leave join b site=north role=pump leave "
+                             "join b leave ");
+}
+
+// With `leave_after`, the restart causes neither a leave nor a join.
+TEST(restart_with_other_labels_is_a_change)
+{
+    const struct actor_callbacks callbacks = {
+        .join = note_join, .leave = note_leave, .labels = note_labels, .leave_after = 600};
+    struct actor *actor = actor_join(url, "g", "a", &callbacks);
+    char *const sites[] = {"north", "south"};
+    for (size_t i = 0; i < sizeof sites / sizeof *sites; i++) {
+        const struct actor_callbacks labelled = {.context = sites[i], .configure = configure_site};
+        struct actor *other = actor_join(url, "g", "b", &labelled);
+        sem_wait(&called);
+        ck_assert_int_eq(actor_leave(other), ACTOR_OK);
+    }
+    ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
+    ck_assert_str_eq(logged, "join b site=north role=pump b site=south role=pump ");
+}
+
 CASE("L1: the default lease");
 
 TEST(lease_of_0_is_the_default, .loops = 2)

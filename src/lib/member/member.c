@@ -5,6 +5,7 @@
 
 #include "asyncactor/presence.h"
 #include "asyncactor/station.h"
+#include "labels.h"
 #include "lib/group/group.h"
 
 #include <stdio.h>
@@ -14,6 +15,7 @@
 struct membership {
     struct actor_callbacks callbacks;
     char holder[NAME_MAX_BYTES + 1]; // the turn holder, as last reported
+    struct labels labels;
     bool has_ended;
 };
 
@@ -56,6 +58,9 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     } else if (event->type == ACTOR_EVENT_BEACONS_BACK && callbacks->beacons != NULL) {
         callbacks->beacons(callbacks->context, true);
     }
+    if (callbacks->labels != NULL) {
+        labels_on_event(&membership->labels, callbacks, actor, event);
+    }
     leader_watch_run(actor);
     char holder[sizeof membership->holder] = "";
     actor_leader(actor, holder, sizeof holder);
@@ -94,6 +99,43 @@ static void set_lease(struct actor_config *config, double lease_s)
     actor_config_set_lease(config, lease_ns >= 0 ? lease_ns : INT64_MIN);
 }
 
+static void apply_settings(const struct actor_callbacks *known, struct actor_link_config *node,
+                           struct actor_config *group)
+{
+    actor_link_config_set_log(node, ACTOR_LOG_WARNING, known->log, known->context);
+    actor_link_config_set_minimal(node, known->minimal);
+    actor_link_config_set_station(node, known->station);
+    actor_link_config_set_quiet(node, known->quiet);
+    actor_link_config_set_report_every(node, nanoseconds(known->report_every));
+    actor_link_config_set_alive_within(node, nanoseconds(known->alive_within));
+
+    if (known->leader != NULL || known->never) {
+        actor_config_set_never(group, known->never);
+    }
+    bool watches_members = known->join != NULL || known->leave != NULL || known->labels != NULL;
+    actor_config_set_confirmed(group, watches_members);
+    actor_config_set_leave_after(group, nanoseconds(known->leave_after));
+    if (known->lease != 0) {
+        set_lease(group, known->lease);
+    }
+    if (known->cycle != 0) {
+        set_cycle(group, known->cycle);
+    }
+
+    // The program's own setters come last, so that they override the others.
+    if (known->configure != NULL) {
+        known->configure(known->context, node, group);
+    }
+}
+
+static void free_membership(struct membership *membership)
+{
+    if (membership != NULL) {
+        labels_free(&membership->labels);
+    }
+    free(membership);
+}
+
 // Returns NULL after logging the cause.
 static struct actor *start(struct membership *membership, struct actor_link_config *node,
                            struct actor_config *group)
@@ -109,7 +151,7 @@ static struct actor *start(struct membership *membership, struct actor_link_conf
         actor->leader_watch.on_change = membership->callbacks.leader;
         actor->leader_watch.context = membership->callbacks.context;
         // A minimal node without the callback is `never` instead.
-        if (membership->callbacks.leader == NULL && !membership->callbacks.minimal) {
+        if (membership->callbacks.leader == NULL && !link->config.wants_minimal) {
             actor->requests.use = ROLE_USE_NONE;
         }
         if (actor_link_start(link) == ACTOR_OK) {
@@ -138,28 +180,12 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
     struct actor *actor = NULL;
     if (membership != NULL && node != NULL && config != NULL) {
         membership->callbacks = known;
-        actor_link_config_set_log(node, ACTOR_LOG_WARNING, known.log, known.context);
         actor_link_config_set_url(node, url != NULL ? url : "local:");
         actor_config_set_group(config, group != NULL ? group : "default");
-        actor_link_config_set_minimal(node, known.minimal);
-        if (known.leader != NULL || known.never) {
-            actor_config_set_never(config, known.never);
-        }
-        actor_link_config_set_station(node, known.station);
-        actor_link_config_set_quiet(node, known.quiet);
-        actor_link_config_set_report_every(node, nanoseconds(known.report_every));
-        actor_link_config_set_alive_within(node, nanoseconds(known.alive_within));
-        actor_config_set_confirmed(config, known.join != NULL || known.leave != NULL);
-        actor_config_set_leave_after(config, nanoseconds(known.leave_after));
-        if (known.lease != 0) {
-            set_lease(config, known.lease);
-        }
-        if (known.cycle != 0) {
-            set_cycle(config, known.cycle);
-        }
         if (name != NULL) {
             actor_link_config_set_name(node, name);
         }
+        apply_settings(&known, node, config);
         actor = start(membership, node, config);
     } else {
         known.log(known.context, ACTOR_LOG_ERROR, actor_strerror(ACTOR_ENOMEM));
@@ -167,7 +193,7 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
     actor_config_free(config);
     actor_link_config_free(node);
     if (actor == NULL) {
-        free(membership);
+        free_membership(membership);
     }
     return actor;
 }
@@ -188,7 +214,7 @@ int actor_leave(struct actor *actor)
     if (error != ACTOR_ESTATE) {
         actor_free(actor);
         actor_link_free(link);
-        free(membership);
+        free_membership(membership);
     }
     return error;
 }
