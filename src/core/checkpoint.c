@@ -703,12 +703,23 @@ static uint64_t shards_format_hash(void)
 
 // A mark and a field of each node follow the member list only if that field is in use, so that
 // other checkpoints keep their format. The hash that begins the shards has a longer encoding.
-enum { MINIMAL_MARK = 1, WORK_MARK, SILENCE_MARK, KEEPALIVE_MARK, IDLE_MARK, GREETING_MARK };
+enum {
+    MINIMAL_MARK = 1,
+    WORK_MARK,
+    SILENCE_MARK,
+    KEEPALIVE_MARK,
+    IDLE_MARK,
+    GREETING_MARK,
+    PYTHON_MARK,
+};
 
 static const struct field idle_fields[] = {
     ONE(struct engine, idleness.is_idle, AS_FLAG, 1, 0),
     ONE(struct engine, idleness.has_met_program, AS_FLAG, 1, 0)};
 static const struct field greeting_fields[] = {ONE(struct engine, vers.is_greeting, AS_FLAG, 1, 0)};
+static const struct field python_fields[] = {
+    ONE(struct engine, join.repeats_probe, AS_FLAG, 1, 0),
+    ONE(struct engine, schedule.seeks_python, AS_FLAG, 1, 0)};
 
 static void copy_marked(struct out *out, struct in *in, const struct nodes *nodes, uint64_t mark)
 {
@@ -772,6 +783,10 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
         put_number(&out, GREETING_MARK);
         put_fields(&out, e, TABLE(greeting_fields));
     }
+    if (e->join.repeats_probe || e->schedule.seeks_python) {
+        put_number(&out, PYTHON_MARK);
+        put_fields(&out, e, TABLE(python_fields));
+    }
     put_silence(&out, e);
     for (uint32_t i = 0; i < e->nodes.count; i++) {
         if (nodes_get(&e->nodes, e->nodes.order[i])->keepalive_s != 0) {
@@ -830,6 +845,10 @@ struct engine *checkpoint_read(void *memory, void *shards, const uint8_t *bytes,
     if (in.at != in.end && *in.at == GREETING_MARK) {
         get_number(&in);
         get_fields(&in, e, TABLE(greeting_fields), 0);
+    }
+    if (in.at != in.end && *in.at == PYTHON_MARK) {
+        get_number(&in);
+        get_fields(&in, e, TABLE(python_fields), 0);
     }
     get_silence(&in, e);
     if (in.at != in.end && *in.at == KEEPALIVE_MARK) {

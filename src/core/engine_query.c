@@ -120,16 +120,15 @@ bool engine_is_passive(const struct engine *e)
     return has_no_work(nodes_get(&e->nodes, SELF));
 }
 
+// Only a Python node has no `vers`, no presence record and no rank in the member list.
+static bool is_only_named(const struct node *node)
+{
+    return !node->is_actord && !node->present && node->rank == 0;
+}
+
 static bool is_observer(const struct node *node)
 {
-    if (has_no_work(node)) {
-        return true;
-    }
-    // Only a Python node has no `vers`, no presence record and no rank in the member list.
-    if (!node->is_actord && !node->present && node->rank == 0) {
-        return true;
-    }
-    return node->preference.never;
+    return has_no_work(node) || is_only_named(node) || node->preference.never;
 }
 
 bool engine_next_member(const struct engine *e, uint32_t *at, struct member_status *other)
@@ -165,6 +164,28 @@ bool engine_has_candidate(const struct engine *e)
         }
     }
     return e->self.enabled && !e->config.preference.never;
+}
+
+enum python_nodes engine_python_nodes(const struct engine *e)
+{
+    for (uint32_t i = 0; i < e->turn.ring.count; i++) {
+        if (is_only_named(nodes_get(&e->nodes, e->turn.ring.ids[i]))) {
+            return PYTHON_ON_RING;
+        }
+    }
+    for (uint32_t i = 0; i < e->nodes.count; i++) {
+        const struct node *node = nodes_get(&e->nodes, e->nodes.order[i]);
+        if (node->member && is_only_named(node)) {
+            return PYTHON_OUTSIDE;
+        }
+    }
+    return PYTHON_NONE;
+}
+
+uint32_t engine_full_ring_size(const struct engine *e)
+{
+    uint32_t size = (uint32_t)params_ring_size(&e->params);
+    return e->turn.ring.count >= size ? size : 0;
 }
 
 struct value engine_value(const struct engine *e)

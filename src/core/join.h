@@ -32,7 +32,8 @@ void join_init_received(struct engine *e);
 // Sends the delayed `init` if it is due (rule M5).
 void join_init_due(struct engine *e, struct effects *fx);
 
-// Cancels the query for Python nodes, because another node has sent one.
+// Cancels the query for Python nodes. Call it when another node has sent one, because the responses
+// reach every node.
 void join_cancel_probe(struct engine *e);
 
 // Sends the query for Python nodes if it is due (rule X1).

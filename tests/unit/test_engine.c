@@ -521,13 +521,13 @@ TEST(j4_sleep_without_a_deadline_causes_no_pause)
 
 CASE("H4: known and forgotten");
 
-// Receives an `init` from each of the nodes with these numbers.
+// Receives a message from each of the nodes with these numbers, which are not ready.
 static void flood(int first, int last)
 {
     for (int i = first; i <= last; i++) {
         char name[16];
         snprintf(name, sizeof name, "n%03d", i);
-        hear_init(s, name);
+        hear_unready(s, name);
     }
 }
 
@@ -589,11 +589,19 @@ static uint32_t members_after(double seconds)
     return members;
 }
 
-// With two known nodes, m remembers x for 2 * (2 + 2) * 5 periods of 13.75 s.
-TEST(h4_unseen_node_is_forgotten_after_its_timeout)
+// With two known nodes, m remembers x for 2 * (2 + 2) * 5 periods of 13.75 s. Meanwhile x is
+// expected and misses its turns. In the second run, it has also sent the last beacon of another
+// node.
+TEST(h4_unseen_node_is_forgotten_after_its_timeout, .loops = 2)
 {
     given_own_turn();
     receive_at(7, (struct message){.type = MESSAGE_INIT, .node = name_of("x")});
+    if (_i == 1) {
+        receive_at(7, (struct message){.type = MESSAGE_PING,
+                                       .node = name_of("x"),
+                                       .value = engine_value(bare.engine),
+                                       .history = {.count = 1, .names = {name_of("x")}}});
+    }
     ck_assert_uint_eq(members_after(7 + 40 * 13.75), 2);
     ck_assert_uint_eq(members_after(7 + 41 * 13.75 + 10), 1); // a slot later
 }

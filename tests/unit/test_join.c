@@ -86,6 +86,62 @@ TEST(j1_query_of_another_node_cancels_own_query)
     expect(s, "");
 }
 
+CASE("X1: the repeated query");
+
+// m connects to a broker at 1 s, which acknowledges the query of 2.5 s at once.
+static void given_query_on_a_broker(void)
+{
+    at(s, 1);
+    link_up_with_keepalive(s, 5);
+    at(s, 2.5);
+    expect_line(s, "> vers asks");
+    proof(s, 2.5);
+}
+
+TEST(x1_query_is_repeated_once_on_a_broker)
+{
+    const double most = 0.9;
+    at(s, 1);
+    script_draws(s, &most, 1); // m listens until 6.1 s
+    link_up_with_keepalive(s, 5);
+    forget(s);
+    at(s, 3.2);
+    proof(s, 3.175);
+    at(s, 4.7);
+    proof(s, 4.675);
+    at(s, 6.09);
+    expect(s, "3.175 > vers asks\n"
+              "4.675 > vers asks\n");
+}
+
+TEST(x1_response_or_another_query_cancels_the_repetition, .loops = 2)
+{
+    given_query_on_a_broker();
+    if (_i == 0) {
+        hear_vers(s, "x", 0);
+    } else {
+        hear_question(s, "a");
+    }
+    at(s, 4.7);
+    ck_assert_ptr_null(strstr(transcript(s), "asks"));
+}
+
+// The broker still has a presence record of a silent member, so m listens for 5 s.
+TEST(x1_longer_listening_brings_no_third_query)
+{
+    at(s, 1);
+    link_up_with_members(s, 5, 1);
+    at(s, 2.5);
+    proof(s, 2.5);
+    at(s, 4);
+    proof(s, 4);
+    forget(s);
+    at(s, 5.9);
+    expect(s, "");
+}
+
+CASE("J1: the newcomer");
+
 TEST(j1_hist_cancels_the_query)
 {
     given_listening();

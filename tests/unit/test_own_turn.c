@@ -790,5 +790,6 @@ TEST(j6_introduction_waits_until_all_packets_are_acknowledged)
     at(s, 4);
     expect(s, "");
     proof(s, 2.5);
-    expect(s, "4.000 > vers\n");
+    expect(s, "4.000 > vers asks\n" // the repeated query (X1)
+              "4.000 > vers\n");
 }

@@ -680,8 +680,8 @@ TEST(e1_no_miss_is_counted_when_a_beacon_was_lost)
 
 CASE("X1: Python nodes");
 
-// The Python node z is an outsider. Once it has waited for more than 4 * nodes = 20 slots, it is
-// expected in the odd slots, in place of m.
+// The Python node z is an outsider, and the Python node b is on the ring. Once z has waited for
+// more than 4 * nodes = 20 slots, it is expected in the odd slots, in place of m.
 static const struct {
     const char *ring;
     int init_slot; // the slot in which z sends `init`; 0: m knows z only from a history
@@ -695,13 +695,50 @@ static const struct {
 TEST(x1_python_outsider_is_expected_after_four_rounds_of_the_ring, .loops = COUNT(python_waits))
 {
     int init_slot = python_waits[_i].init_slot;
-    given_ring("ab", python_waits[_i].ring);
+    given_ring("a", python_waits[_i].ring);
     if (init_slot > 0) {
         take_turns(2, init_slot);
         hear_init(s, "z");
     }
     ck_expected(take_turns(init_slot > 1 ? init_slot + 1 : 2, python_waits[_i].slot),
                 python_waits[_i].expects_m);
+}
+
+// The Python node z starts in slot 1. If it may enter, it is expected in slot 3 in place of m.
+static const struct {
+    const char *actord;
+    int nodes;
+    bool is_expected;
+} newcomers[] = {{"ab", 5, true}, {"a", 5, false}, {"ab", 2, false}};
+
+TEST(x1_python_newcomer_is_expected_at_once_on_a_ring_with_room_and_no_python_node,
+     .loops = COUNT(newcomers))
+{
+    script_config(s)->params.nodes = newcomers[_i].nodes;
+    given_ring(newcomers[_i].actord, "a b");
+    hear_init(s, "z");
+    ck_expected(take_turns(2, 3), !newcomers[_i].is_expected);
+}
+
+// The Python node z is expected from slot 22 on, and b's turns begin late. That shows z's silence
+// only in the second run, in which b is an actord node and so has left room.
+TEST(x1_turn_of_another_python_node_is_no_miss, .loops = 2)
+{
+    script_show_members(s);
+    given_ring("a", "a");
+    hear_init(s, "z");
+    take_turns(2, 22);
+    if (_i == 1) {
+        introduce("b");
+    }
+    enable(s, false);
+    double head_at = 22 * 8 - 6;
+    for (int slot = 23; slot <= 28; slot++) {
+        head_at += slot % 2 == 0 ? 11.6 : 8;
+        at(s, head_at);
+        hear_ping(s, 0, slot % 2 == 0 ? "b a" : "a b");
+    }
+    ck_assert(has_line(transcript(s), "leave z expired") == (_i == 1));
 }
 
 // b enters in slot 2. From slot 22 on, the Python node z is expected in the even slots. It misses
@@ -717,6 +754,32 @@ TEST(x1_python_outsider_that_missed_two_turns_is_expected_again_later, .loops = 
     hear_init(s, "z");
     double head_at = take_turns_with_wait(take_turns(2, 22), 23, 25, 10.4);
     ck_expected(take_turns_with_wait(head_at, 26, retries[_i].slot, 8), retries[_i].expects_m);
+}
+
+// m is at position 0 after a's beacon at 2 s. A broker acknowledges each packet, except in the last
+// run, which has no server.
+static const struct {
+    bool seeks, has_server;
+    const char *beacons;
+} seekers[] = {
+    {true, true, " 10.500 18.830"},
+    {false, true, " 10.500"},
+    {true, false, " 10.500"},
+};
+
+TEST(x1_node_that_seeks_a_python_node_takes_its_turn_twice, .loops = COUNT(seekers))
+{
+    char beacons[64] = "";
+    script_config(s)->keepalive_ns = seekers[_i].has_server ? 60 * NS_PER_S : 0;
+    given_ring("ab", "a b m");
+    take_input(s, (struct input){.type = INPUT_SEEK_PYTHON, .number = seekers[_i].seeks});
+    // The first run goes on past the time of a third early beacon.
+    for (int second = 3; second <= (_i == 0 ? 30 : 24); second++) {
+        size_t len = strlen(beacons);
+        snprintf(beacons + len, sizeof beacons - len, "%s", beacon_times(second));
+        proof(s, second);
+    }
+    ck_assert_str_eq(beacons, seekers[_i].beacons);
 }
 
 // --- X1: entering a ring at random --------------------------------------------------------------

@@ -63,8 +63,9 @@ struct join {
     bool sent_beacon; // this node has sent a beacon since it last joined
     // The listening has been extended until a Python node's next beacon is due (rule X1).
     bool waits_for_pythons;
-    bool rival_starts; // another node with the same name has started since this node joined
-    int init_echoes;   // how many of this node's `init` messages the transport may still echo
+    bool repeats_probe; // the query at `probe_ns` is the second one (rule X1)
+    bool rival_starts;  // another node with the same name has started since this node joined
+    int init_echoes;    // how many of this node's `init` messages the transport may still echo
     int64_t listen_start_ns;
     int64_t listen_end_ns;
     // When to send this node's delayed `init`. It is cancelled if another node sends one first
@@ -169,6 +170,7 @@ struct schedule {
     // This node was due to enter the ring, but has randomly decided to wait. It does that only on a
     // ring with Python nodes, which enter at random (rule X1).
     bool lost_random_entry;
+    bool seeks_python; // this node takes each turn twice (rule X1)
 };
 
 struct own_turn {

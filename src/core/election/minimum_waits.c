@@ -67,6 +67,16 @@ void minimum_waits_note_beacon(struct engine *e, const struct received_turn *rec
     waits->last.received_ns = e->now_ns;
 }
 
+void minimum_waits_release(struct engine *e, node_id id)
+{
+    if (e->minimum_waits.last.who == id) {
+        e->minimum_waits.last.who = NODE_ABSENT;
+    }
+    if (e->minimum_waits.previous.who == id) {
+        e->minimum_waits.previous.who = NODE_ABSENT;
+    }
+}
+
 // Returns when the last beacon from a node other than `except` arrived.
 static int64_t other_beacon_ns(const struct engine *e, node_id except)
 {

@@ -20,4 +20,7 @@ bool minimum_waits_only_head_sent(const struct engine *e);
 // Returns when the last of the waits ends.
 int64_t minimum_waits_end_ns(const struct engine *e);
 
+// Drops the name of a long-silent node from its last beacon, so that it can be forgotten (rule H4).
+void minimum_waits_release(struct engine *e, node_id id);
+
 #endif

@@ -19,8 +19,8 @@
 #include "core/base/predicates.h"
 #include "slot_times.h"
 
-// A Python node enters the ring at random (rule X1). It is expected like any other outsider only
-// when it has sent no beacon for this many rounds of a full ring.
+// A Python node enters the ring at random (rule X1). Except as a newcomer, it is expected like any
+// other outsider only when it has sent no beacon for this many rounds of a full ring.
 enum { PYTHON_WAIT_ROUNDS = 4 };
 
 // If the nodes on the ring may all be dead, this many outsiders follow them in the schedule, as a
@@ -73,18 +73,39 @@ static bool ring_is_full(const struct engine *e)
     return e->turn.ring.count >= (uint32_t)params_ring_size(&e->params) && ring_has_eligible(e);
 }
 
-// Whether a Python node is on the ring or expected to enter it.
-static bool has_python_node(const struct engine *e)
+static bool ring_has_python_node(const struct engine *e)
 {
     for (uint32_t i = 0; i < e->turn.ring.count; i++) {
         if (is_python_node(e, e->turn.ring.ids[i])) {
             return true;
         }
     }
+    return false;
+}
+
+// Whether a Python node is on the ring or expected to enter it.
+static bool has_python_node(const struct engine *e)
+{
+    if (ring_has_python_node(e)) {
+        return true;
+    }
     return e->schedule.expected != NODE_ABSENT && is_python_node(e, e->schedule.expected);
 }
 
 // --- Which outsider enters the ring next (rule E1) -----------------------------------------------
+
+// Whether the Python outsider has waited long enough to be expected (rule X1).
+static bool python_node_is_due(const struct engine *e, const struct node *node)
+{
+    // An outsider is silent, so a node that starts later would never learn of it. Waiting for a
+    // newcomer is of no use beside a Python node on the ring, because that one would send first.
+    bool is_newcomer = node->sent_slot == node->known_slot;
+    if (is_newcomer && !ring_is_full(e) && !ring_has_python_node(e)) {
+        return true;
+    }
+    uint64_t wait = PYTHON_WAIT_ROUNDS * (uint64_t)params_ring_size(&e->params);
+    return e->turn.slot - node->sent_slot > wait;
+}
 
 // Whether the node is an outsider that may be expected in this slot.
 static bool may_enter(const struct engine *e, node_id id)
@@ -106,11 +127,7 @@ static bool may_enter(const struct engine *e, node_id id)
     if (!node->heard || node->missed >= MISSES_MAX) {
         return false;
     }
-    if (node->is_actord) {
-        return true;
-    }
-    uint64_t python_wait = PYTHON_WAIT_ROUNDS * (uint64_t)params_ring_size(&e->params);
-    return e->turn.slot - node->sent_slot > python_wait;
+    return node->is_actord || python_node_is_due(e, node);
 }
 
 // The outsiders form a circle, sorted by (hash, name), which is the same on all nodes. This
@@ -255,6 +272,21 @@ void schedule_expect_nobody(struct engine *e)
     e->schedule.expected = NODE_ABSENT;
 }
 
+// The circle continues at the same place behind the node that precedes the forgotten one.
+static void release_entry(const struct engine *e, struct ring_entry *entry, node_id id)
+{
+    if (entry->who == id) {
+        uint32_t count = e->nodes.count;
+        entry->who = e->nodes.order[(nodes_sorted_position(&e->nodes, id) + count - 1) % count];
+    }
+}
+
+void schedule_release(struct engine *e, node_id id)
+{
+    release_entry(e, &e->schedule.entry, id);
+    release_entry(e, &e->schedule.previous_entry, id);
+}
+
 // Whether the turn that has just begun shows that the expected outsider has missed its own.
 static bool expected_has_missed(const struct engine *e)
 {
@@ -263,6 +295,10 @@ static bool expected_has_missed(const struct engine *e)
     }
     // If the expectation is a guess, the outsider itself may have expected another node.
     if (!e->schedule.is_certain) {
+        return false;
+    }
+    // Python nodes leave no room for each other, so the outsider has had no chance (rule X1).
+    if (is_python_node(e, e->schedule.expected) && is_python_node(e, head_id(e))) {
         return false;
     }
     // Another node's turn that begins on time may just have come before the outsider's beacon.
@@ -431,10 +467,29 @@ int schedule_handover_position(const struct engine *e, int *positions)
 
 // --- This node's delay (rules D1, D2) ------------------------------------------------------------
 
-// Whether the current turn is this node's, and the node was alone when it sent that beacon.
+void schedule_seek_python(struct engine *e, bool seeks)
+{
+    e->schedule.seeks_python = seeks;
+}
+
+// Whether the head, which is this node, takes its turn a second time (rule X1). A Python node
+// ignores a second beacon of the same sender. Its timer thus runs out, and it sends a beacon.
+static bool doubles_turn(const struct engine *e)
+{
+    // Python nodes exist only on a broker and on Serf.
+    if (!CORE_HAS_PRESENCE || !e->schedule.seeks_python || !has_server(e)) {
+        return false;
+    }
+    return e->own_turn.state != OWN_TURN_IDLE && !e->turn.head.is_repeat;
+}
+
+// Whether the current turn is this node's, and the next one too.
 static bool is_renewing(const struct engine *e)
 {
-    return head_is_me(e) && e->beacons.was_alone && e->beacons.slot == e->turn.slot;
+    if (!head_is_me(e) || e->beacons.slot != e->turn.slot) {
+        return false;
+    }
+    return e->beacons.was_alone || doubles_turn(e);
 }
 
 static int64_t delay_by_position(const struct engine *e, uint64_t spread)

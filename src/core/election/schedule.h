@@ -49,6 +49,13 @@ void schedule_begin_turn(struct engine *e);
 // Expects no outsider for the rest of this slot.
 void schedule_expect_nobody(struct engine *e);
 
+// Ceases to count the circle of outsiders from this node, so that it can be forgotten (rule H4).
+void schedule_release(struct engine *e, node_id id);
+
+// Sets whether this node takes each of its turns twice, so that an unknown Python node sends a
+// beacon (rule X1).
+void schedule_seek_python(struct engine *e, bool seeks);
+
 // --- Queries -------------------------------------------------------------------------------------
 
 // Whether the node is ready as far as this node knows, and neither gone nor one-way.

@@ -3,7 +3,7 @@
 // arrive restarts the timers of all nodes, so the later times matter only if the earlier nodes are
 // dead. With a cycle of 10 s and a gap of 1.5 s, the times after the head's beacon are:
 //
-//    8.33 s          the head, if it is alone (D2)
+//    8.33 s          the head, if it is alone (D2) or seeks a Python node (X1)
 //    8.5 s           position 0 of the schedule, whose pending gap thus ends with the cycle
 //   12.25 s          position 1
 //   13 to 13.525 s   the further positions

@@ -20,6 +20,7 @@
 #include "core/base/predicates.h"
 #include "core/election/handover.h"
 #include "core/election/hist_send.h"
+#include "core/election/minimum_waits.h"
 #include "core/election/schedule.h"
 #include "drain.h"
 #include "node_cache.h"
@@ -571,6 +572,12 @@ void failure_detector_evict_stale(struct engine *e, struct effects *fx)
     if (id != SELF && !nodes_get(&e->nodes, id)->is_away) {
         // Report that the silent node has left, unless it is in a planned absence.
         failure_detector_silent(e, id, fx);
+    }
+    // In a small group, no other node may ever replace these references to a node that has left.
+    const struct node *node = nodes_get(&e->nodes, id);
+    if (CORE_HAS_PRESENCE && node->was_member && !node->member) {
+        schedule_release(e, id);
+        minimum_waits_release(e, id);
     }
     node_cache_evict_stale(e, id);
 }

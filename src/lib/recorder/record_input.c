@@ -56,6 +56,7 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_WITNESS_PROBE] = {.input = "witness-probe", .numbers = {"result"}},
     [INPUT_SERVING] = {.input = "serving", .numbers = {"serves"}},
     [INPUT_SOLO] = {.input = "solo"},
+    [INPUT_SEEK_PYTHON] = {.input = "seek-python", .numbers = {"seeks"}},
     [INPUT_STOP] = {.input = "stop"},
 };
 
@@ -164,6 +165,7 @@ struct record_input record_input_from(const struct input *input,
     case INPUT_WITNESS_PROBE:
     case INPUT_WORK:
     case INPUT_SERVING:
+    case INPUT_SEEK_PYTHON:
         recorded.numbers[0] = input->number;
         break;
     case INPUT_SHARDS_MISSED:
@@ -332,6 +334,7 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_RETAIN:
     case INPUT_HEALTH:
     case INPUT_SERVING:
+    case INPUT_SEEK_PYTHON:
         return read_number(recorded, 0, 1, input);
     case INPUT_WITNESS_PROBE:
         return read_number(recorded, 0, WITNESS_MOVED, input);
