@@ -310,6 +310,80 @@ FIXTURE(.set_up = set_up, .timeout_s = TEST_NO_TIMEOUT);
 
 // --- R1 to R3: when a member leaves --------------------------------------------------------------
 
+CASE("X1: a member that may be a Python node");
+
+enum { CYCLE = 4 * GAP, RING = 5 };
+
+// Starts the agent with a stored row in which "x" is online.
+static void start_without_x(struct python_facts python)
+{
+    facts->python = python;
+    facts->python.cycle_ns = CYCLE * NS_PER_MS;
+    restore(published("x", NAME_NEW));
+    see("m", NAME_NEW);
+}
+
+static const struct {
+    struct python_facts python;
+    bool seeks;
+    int wait;
+} python_waits[] = {
+    {{0}, true, TIMEOUT},
+    {{.full_ring_size = RING}, true, 3 * RING *CYCLE},
+    {{.is_present = true}, true, 120 * CYCLE},
+    {{.is_present = true, .is_on_ring = true, .full_ring_size = RING}, false, 120 * CYCLE},
+};
+
+TEST(unmet_member_waits_for_its_chance_of_a_turn, .loops = ROWS(python_waits))
+{
+    start_without_x(python_waits[_i].python);
+    ck_assert(member_register_seeks_python(&agent) == python_waits[_i].seeks);
+    ck_assert_int_eq(run_until(&seen.emitted.count, 200 * CYCLE), python_waits[_i].wait);
+    ck_assert_str_eq(seen.emitted.text, "-x:expired ");
+    ck_assert(!member_register_seeks_python(&agent));
+}
+
+TEST(program_or_agent_is_not_taken_for_a_python_node, .loops = 2)
+{
+    static char details[] = "{}";
+    start_without_x((struct python_facts){.is_present = true});
+    if (_i == 0) {
+        entry_of("x")->details = details;
+    } else {
+        entry_of("x")->row.is_actord = true;
+    }
+    ck_assert(!member_register_seeks_python(&agent));
+    ck_assert_int_eq(wait_for(&seen.emitted.count), TIMEOUT);
+}
+
+TEST(member_that_was_met_is_no_longer_sought)
+{
+    start_without_x((struct python_facts){.is_present = true});
+    see("x", NAME_NEW);
+    run(2 * TIMEOUT);
+    clear();
+    see("x", NAME_EXPIRED);
+    ck_assert(!member_register_seeks_python(&agent));
+    ck_assert_int_eq(wait_for(&seen.emitted.count), 0);
+}
+
+// Another agent counts as a Python node until it has introduced itself.
+TEST(brief_sign_of_a_python_node_does_not_prolong_the_wait)
+{
+    start_without_x((struct python_facts){.is_present = true});
+    run(GAP);
+    facts->python.is_present = false;
+    ck_assert_int_eq(wait_for(&seen.emitted.count), TIMEOUT - GAP);
+}
+
+TEST(reconnection_does_not_restart_the_wait_for_a_python_node)
+{
+    start_without_x((struct python_facts){.is_present = true});
+    run(100 * CYCLE);
+    reconnect_after(CYCLE);
+    ck_assert_int_eq(wait_for(&seen.emitted.count), 19 * CYCLE);
+}
+
 CASE("R1: interruptions");
 
 TEST(pause_of_over_four_gaps_is_an_interruption, .loops = 2)

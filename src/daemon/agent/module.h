@@ -32,6 +32,7 @@ struct agent_group {
     struct actor_strict *strict; // this node's Raft member; NULL: the group does not use Raft
     bool drained;                // the operator has taken this node out of the group
     bool writes_roster;          // this agent renews the retained topic `roster`
+    bool seeks_python;           // this agent takes each turn twice (rule X1)
     bool rejoins;                // a reload is leaving the group, and will join it again
     unsigned disable_reasons;    // a bit mask of enum disable_reason
     int optional_failures;       // optional health checks that fail; -1: one has no result yet

@@ -7,6 +7,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/agent/events_link.h"
 #include "daemon/register/store/register_text.h"
+#include "lib/private/agent_calls.h"
 #include "register_query.h"
 
 #include <jansson.h>
@@ -145,6 +146,15 @@ static void update_outcome(struct group_register *self)
     }
 }
 
+static void update_python_facts(struct group_register *self, int64_t cycle_ns)
+{
+    const struct python_status python = group_python_status(self->group->actor);
+    self->members.facts.python = (struct python_facts){.cycle_ns = cycle_ns,
+                                                       .full_ring_size = python.full_ring_size,
+                                                       .is_present = python.is_present,
+                                                       .is_on_ring = python.is_on_ring};
+}
+
 // Call this before step().
 static void update_facts(struct group_register *self)
 {
@@ -177,6 +187,7 @@ static void update_facts(struct group_register *self)
     facts->timeout_ns = member_register_timeout_ns(actor_link_retry_max(link), facts->discovery_ns);
     facts->leave_after_ns = MAX(group->settings->leave_after_ns, 0);
     facts->forget_ns = group->agent->settings->forget_ns;
+    update_python_facts(self, params.cycle_ns);
     if (has_returned || brokers.outages != self->outages) {
         self->outages = brokers.outages;
         step(self, (struct member_input){.type = MEMBER_INPUT_OUTAGE});
@@ -448,6 +459,15 @@ static void keep_list(struct group_register *self)
     }
 }
 
+static void seek_python(struct group_register *self)
+{
+    const bool seeks = member_register_seeks_python(&self->members);
+    if (seeks != self->group->seeks_python) {
+        self->group->seeks_python = seeks;
+        group_seek_python(self->group->actor, seeks);
+    }
+}
+
 int64_t member_driver_run(struct group_register *self)
 {
     const int64_t now_ns = clock_boottime_ns();
@@ -463,6 +483,7 @@ int64_t member_driver_run(struct group_register *self)
         withdraw_stations(self);
         step(self, (struct member_input){.type = MEMBER_INPUT_TIMER});
         keep_list(self);
+        seek_python(self);
         self->group->writes_roster = register_is_writer(self, TRAIT_ROSTER);
     }
     if (self->members.has_overflowed) {
@@ -496,6 +517,7 @@ bool member_driver_open(struct group_register *self)
     static const struct register_ops register_ops = {write_state, drop};
     static const struct member_register_ops ops = {emit, request_ack, tell, publish};
     self->members.ops = &ops;
+    self->group->seeks_python = false; // like the group's new engine
     self->members.facts.self = actor_link_name(self->group->agent->link);
     self->members.facts.has_topic = self->group->agent->settings->topics != TOPICS_NONE &&
                                     events_link_brokers(self->link).exists;

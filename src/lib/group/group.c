@@ -164,6 +164,10 @@ static void run_request(struct actor *actor, enum request_type request)
         input.type = INPUT_SERVING;
         input.number = actor->voting->is_serving;
         break;
+    case REQUEST_SEEK_PYTHON:
+        input.type = INPUT_SEEK_PYTHON;
+        input.number = actor->seeks_python;
+        break;
     case REQUEST_SOLO:
         input.type = INPUT_SOLO;
         break;

@@ -45,6 +45,7 @@ enum request_type {
     REQUEST_UNHEALTHY,
     REQUEST_SOLO,
     REQUEST_SERVING,
+    REQUEST_SEEK_PYTHON,
     REQUEST_LEAVE, // leaves the group; requests queued after it are discarded
     REQUEST_COUNT
 };
@@ -158,6 +159,7 @@ struct actor {
     unsigned unjoined;
     uint32_t other_groups; // the number in the last INPUT_GROUPS
     bool has_volunteered;  // the engine has had INPUT_VOLUNTEER
+    bool seeks_python;     // as set by group_seek_python()
     struct role_requests requests;
     // The names of the turn holder and of the steady leader, as last reported in events.
     char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1];

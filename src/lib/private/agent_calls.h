@@ -3,9 +3,24 @@
 #ifndef LIB_PRIVATE_AGENT_CALLS_H
 #define LIB_PRIVATE_AGENT_CALLS_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
+struct actor;
 struct actor_link_config;
 
 // Makes a link without a key limit its presence record as if it had one (rule K6).
 void link_config_limit_record(struct actor_link_config *config);
+
+// What decides how soon a node of the Python package gets a turn, and so is heard (rule X1).
+struct python_status {
+    bool is_present, is_on_ring; // each is true of some Python node
+    uint32_t full_ring_size;     // 0: the ring has room
+};
+
+struct python_status group_python_status(const struct actor *actor);
+
+// Sets whether this node takes each turn twice, so that an unknown Python node sends a beacon.
+void group_seek_python(struct actor *actor, bool seeks);
 
 #endif

@@ -75,6 +75,11 @@ void member_sleep_review(const struct member_register *m, struct register_entry 
 bool member_sleep_learn(struct member_register *m, struct register_entry *entry,
                         const struct register_row *old, const struct register_row *other);
 
+// --- member_python.c ---
+
+// Postpones the pending leave of a member that may be a Python node without a turn.
+void member_python_review(const struct member_register *m, struct register_entry *entry);
+
 // --- member_rows.c ---
 
 // These replace the row, or a part of it, and drop a queued change that the new row covers.

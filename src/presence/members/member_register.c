@@ -337,6 +337,7 @@ static void detect_interruption(struct member_register *m)
 
     if (m->stepped_ns == 0) {
         m->is_starting = true;
+        m->started_ns = now_ns;
     }
     const bool has_stalled = now_ns - m->stepped_ns > REGISTER_STALL_GAPS * m->facts.gap_ns;
     m->stepped_ns = now_ns;
@@ -578,6 +579,7 @@ static int64_t review_observation(struct member_register *m, struct register_ent
     }
     if (is_leave_pending(entry)) {
         member_sleep_review(m, entry); // postpones the deadline of a member that still sleeps
+        member_python_review(m, entry);
         return review_pending_leave(m, entry);
     }
 

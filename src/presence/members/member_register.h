@@ -21,6 +21,13 @@ struct change {
     uint64_t id; // from member_register_new_id(); only publish() gets it
 };
 
+// What decides how soon a node of the Python package can be heard (rule X1). Zeros: at once.
+struct python_facts {
+    int64_t cycle_ns;
+    uint32_t full_ring_size;     // 0: the ring has room
+    bool is_present, is_on_ring; // each is true of some Python node
+};
+
 // The agent's situation, which the caller brings up to date before each step.
 struct member_facts {
     struct register_time now;
@@ -48,6 +55,7 @@ struct member_facts {
     int64_t timeout_ns;   // a living member reconnects and sends a message within this time
     int64_t discovery_ns; // see member_register_timeout_ns()
     int64_t leave_after_ns, forget_ns;
+    struct python_facts python;
 };
 
 // The callbacks get the context of the register.
@@ -88,6 +96,7 @@ struct member_register {
     bool is_list_outdated; // the topic `members` must be written again; the caller resets this
     bool has_overflowed;   // a change was dropped for lack of room; the caller resets this
 
+    int64_t started_ns;     // the time of the first step with a link
     int64_t stepped_ns;     // the time of the last step with a link; 0: none
     int64_t requested_ns;   // when request_ack() was last called
     int64_t resumed_ns;     // the end of the last interruption
@@ -180,6 +189,10 @@ void member_register_set_retry(struct member_register *m, struct register_entry 
 
 // Holds back the state topics that may be outdated (rule R6). Call it before writing any.
 void member_register_hold_states(struct member_register *m);
+
+// Rule X1: whether this agent must take its turns twice, so that a missing member can send a beacon
+// if it is a Python node.
+bool member_register_seeks_python(const struct member_register *m);
 
 // Rule T9: whether this agent is the first of those that can write the topics of `trait`.
 bool member_register_is_writer(const struct member_register *m, enum agent_trait trait);
