@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""What happens to groups of both kinds: holders die, parameters change."""
+"""What happens to groups of both kinds: agents restart, holders die, parameters change."""
 import signal
 from typing import Any
 
@@ -8,6 +8,37 @@ from clock import check, check_duration, check_unless_stalled, now
 from mixed import MIXED, Mixed, python_ring
 from processes import Event, Node
 from world import NAMED, TURN, World
+
+
+# --- The agents restart ------------------------------------------------------------------------
+
+
+@case(seconds=30, timing=MIXED)
+def restarted_agents_find_a_silent_outsider(world: World) -> None:
+    """A Python node waits outside a full ring while its three agents restart one after another. They take their
+    turns twice, which lets it in, and report no leave."""
+    mixed = Mixed(world)
+    # With so many hosts, a Python node does not enter by chance.
+    ring = ("--nodes", "3", "--hosts", "1000")
+
+    def start(name: str) -> Node:
+        agent = mixed.actord(name, 1, *ring, prefix=("env", f"STATE_DIRECTORY={world.dir / name}"))
+        world.await_event("slot", world.timing.turn_max, node=agent)
+        return agent
+
+    agents = [start(f"c{i}") for i in range(3)]
+    mixed.await_all_tagged()
+    python = mixed.python("p0", 0, "--nodes", "3", "--config", '{"n_hosts": 1000}')
+    world.wait("join of p0 at each agent", 20,
+               lambda: sum(event["member"] == "p0" for event in world.events("join")) == len(agents))
+    for agent in agents:
+        agent.terminate()
+        agent.wait(5)
+        restarted = now()
+        start(agent.name)
+    mixed.await_all_tagged([python], after=restarted)
+    leaves = [event.data for event in world.events("leave") if event["member"] == "p0"]
+    check(not leaves, leaves)
 
 
 # --- A holder ends its turn --------------------------------------------------------------------
@@ -77,11 +108,11 @@ def ours_hands_over(world: World) -> None:
     """One of ours hands its turn to another of ours by name, and then to a Python node, which does
     not understand that: others follow all the same."""
     mixed = Mixed(world)
-    holder = mixed.member("c0", 4)
-    mixed.member("c1", 4)
-    mixed.await_started(mixed.ours)  # a Python node that begins before them may stay unknown (rule X1)
     for name in ("p0", "p1"):
         mixed.python(name, 0, *python_ring(4))
+    mixed.await_started(mixed.pythons)
+    holder = mixed.member("c0", 4)
+    mixed.member("c1", 4)
     mixed.await_all_tagged()
     for heir in ("c1", "p0"):
         tag = fresh_tag(world, [holder])

@@ -71,7 +71,6 @@ def start_sides(world: World, mixed: Mixed, sides: Sides) -> list[Tap]:
     mixed.await_started(mixed.pythons)
     for i in range(3):
         mixed.actord(f"c{i}", 0, *ring(6), url=sides.there.url)
-    mixed.restart_unheard()
     mixed.await_all_tagged()
     return taps
 

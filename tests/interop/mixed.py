@@ -7,7 +7,7 @@ import subprocess
 from typing import Any, Sequence
 
 import guard
-from clock import Failure, Skip, now
+from clock import Failure, Skip
 from mqtt import Tap
 from processes import ACTORD, ROOT, Node
 from world import TURN, Timing, World
@@ -15,7 +15,6 @@ from world import TURN, Timing, World
 HERE = ROOT / "tests" / "interop"
 PYTHON = ROOT / "build" / "interop-venv" / "bin" / "python"
 MEMBER = ACTORD.parent / "tests" / "interop" / "member"
-UNAIDED_CYCLES = 40  # that Python nodes get to be heard by themselves
 # A Python node does not notice that it was stalled, and takes a turn beside the holder if a stall and the latency
 # together exceed the gap. A saturated virtual machine stalls for 0.1 s and more.
 MIXED = Timing(1.2, 0.3)
@@ -100,23 +99,6 @@ class Mixed:
         self.await_started(self.pythons)
         for i in range(ours):
             self.actord(f"c{i}", 2 * i + 1 if distinct else 0, *ring(size))
-        self.restart_unheard()
-
-    def restart_unheard(self) -> None:
-        """Ours may never hear a Python node that began before them, and then never let it in. Rule X1
-        names that limit, and its remedy: the node is started again."""
-        world = self.world
-        end = now() + UNAIDED_CYCLES * world.timing.cycle
-
-        def is_heard(node: Node) -> bool:
-            return any(event["member"] == node.name and event.node in self.ours for event in world.events("join"))
-        world.wait("word of each", end - now(), lambda: all(map(is_heard, self.pythons)) or now() > end)
-        for at, node in enumerate(self.pythons):
-            if not is_heard(node):
-                node.kill()
-                world.note(f"{node.name} was never heard, and was started again")
-                self.pythons[at] = world.spawn(node.name, node.process.args, stdin=subprocess.PIPE)
-                self.await_all_tagged([self.pythons[at]])
 
     # --- Watching them ---
 
