@@ -126,9 +126,10 @@ def play_muted_members(world: World) -> None:
     for victim in victims:
         victim.kill()
     world.wait("both leaves", 30, lambda: names(first, state="muted") == ["x", "y"])
-    wait_until(now() + 20)  # longer than the time `forget`
+    for _ in range(10):  # longer than the time `forget`
+        wait_until(now() + 2)
+        check(causes(first) == {}, causes(first))
     check(names(first, state="muted") == ["x", "y"], "a muted name is dropped")
-    check(causes(first) == {}, causes(first))
     run(first, "forget", "y")
     await_muted(world, second, ["x"])
     check(run(second, "unmute", "x", "a") == "unmuted 1 name\n", "wrong count")
@@ -147,6 +148,24 @@ def muted_members_udp(world: World) -> None:
     """The same on a LAN."""
     start_lan(world, "abxy")
     play_muted_members(world)
+
+
+@case(seconds=50, timing=TOLERANT, long_lease=True)
+def muted_peer_after_restart(world: World) -> None:
+    """A restarted agent knows a muted host only from its register. That host explains a silent peer too."""
+    start_lan(world, "abx", "udp://0.0.0.0:7777?" + "&".join(f"peer=10.77.0.{number}" for number in (1, 2, 3)))
+    first, _, victim = (stored_agent(world, name) for name in "abx")
+    world.wait("all names", 20, lambda: page(first)["counts"]["online"] == 3)
+    await_hearing(world, first)
+    run(first, "mute", "x")
+    victim.kill()
+    world.wait("the leave", 30, lambda: names(first, state="muted") == ["x"])
+    stop(first)
+    first = stored_agent(world, "a")
+    wait_until(now() + 40)
+    check(causes(first) == {}, causes(first))
+    run(first, "unmute", "x")
+    world.wait("the cause", 10, lambda: "peer-silent" in causes(first))
 
 
 @case(seconds=10, timing=TOLERANT, long_lease=True)

@@ -81,6 +81,14 @@ static const struct row {
      "b (it is silent)",
      {.group.leader = "a"},
      {{.name = "a"}, {.name = "b", .presence = HOST_SILENT, .wants_service = true}}},
+    {"",
+     "",
+     {.group.leader = "a"},
+     {{.name = "a"}, {.name = "b"}, {.name = "c", .presence = HOST_SILENT, .is_excused = true}}},
+    {"no-standby",
+     "b (it is silent)",
+     {.group.leader = "a"},
+     {{.name = "a"}, {.name = "b", .presence = HOST_SILENT, .is_excused = true}}},
     {"program-can-lead",
      "in place of the service (c)",
      {.group.leader = "a"},
@@ -365,6 +373,18 @@ TEST(members_are_judged_without_the_service)
     ck_assert_ptr_nonnull(strstr(causes.standby_remedy, "actorctl check"));
     members[1].is_unready = false;
     ck_assert_int_eq(verdict_count_standbys(&facts), 1);
+}
+
+TEST(muted_member_explains_one_silent_peer, .loops = 2)
+{
+    struct verdict_member members[] = {{.name = "a"}, {.name = "b"}};
+    struct facts facts = {.leader = "a", .members = members, .member_count = 2, .link_count = 1};
+    struct causes causes;
+    facts.excused_strangers = 1;
+    facts.silent_peers = 1 + _i;
+    causes_add(&facts.reported, CAUSE_PEER_SILENT, "silent");
+    verdict_assess(&facts, &causes);
+    ck_assert_str_eq(causes.sentences[CAUSE_PEER_SILENT], _i == 0 ? "" : "silent");
 }
 
 // The standby "b" is this node.

@@ -305,8 +305,15 @@ static void collect_silent(struct facts *facts, const struct agent_group *group,
         return;
     }
     while (register_walk_members(group, &cursor, &view)) {
-        const bool is_missed = view.is_missing || (view.is_excused && has_service);
-        if (is_missed && view.entry->row.is_silent && !is_host(facts, view.name)) {
+        if (!view.is_missing && !view.is_excused) {
+            continue;
+        }
+        if (is_host(facts, view.name)) {
+            continue;
+        }
+        if (view.is_excused && !has_service) {
+            facts->excused_strangers++;
+        } else if (view.entry->row.is_silent) {
             causes_add(&facts->reported, CAUSE_MEMBER_SILENT, "the member %s is silent", view.name);
         }
     }

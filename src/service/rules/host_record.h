@@ -93,6 +93,7 @@ struct host_record {
     bool is_passive;    // it leaves the role to members with work
     bool is_unready;    // it is disabled or unhealthy, or its value is null
     bool is_unheard;    // the transport reports it as present, but it has sent nothing
+    bool is_excused;    // as in struct verdict_member
     bool is_unknown;    // it may have lost its record, because the group is too large
     bool wants_service; // it has, had or is configured to have a runner
     // The name, and what follows from its `orders:` messages, outlast its membership.

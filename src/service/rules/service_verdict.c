@@ -453,7 +453,8 @@ void service_verdict_apply(struct service_facts *service, struct facts *group)
         *member = (struct verdict_member){.presence = host->presence,
                                           .is_observer = host->is_observer,
                                           .is_passive = host->is_passive,
-                                          .is_disabled = host->condition.is_disabled};
+                                          .is_disabled = host->condition.is_disabled,
+                                          .is_excused = host->is_excused};
         memcpy(member->name, host->name, sizeof member->name);
     }
     group->judge = judge;

@@ -136,7 +136,8 @@ static void assess_standbys(const struct facts *facts, struct causes *causes)
 
 static void assess_members(const struct facts *facts, struct causes *causes)
 {
-    int switched_off = 0; // disabled and excused hosts explain as many silent peers
+    // Disabled and excused hosts explain as many silent peers.
+    int switched_off = facts->excused_strangers;
     FOR_MEMBERS (member, facts) {
         const bool may_be_silent = member->is_disabled || member->is_excused;
         switched_off += may_be_silent && member->presence != HOST_PRESENT;

@@ -34,6 +34,7 @@ struct facts {
     int voters, reachable_voters; // 0 outside of strict groups
     int64_t quiet_ns;             // members send at least once in this time
     int silent_peers;             // listed peers of the transports, which know them only by address
+    int excused_strangers;        // muted members that are offline, and that `members` lacks
     int link_count, member_count;
     struct link_facts links[FACTS_LINKS_MAX];
     struct verdict_member *members; // the first is this node

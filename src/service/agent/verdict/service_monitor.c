@@ -88,6 +88,7 @@ static struct host_record host_of(const struct agent_group *group,
     struct host_record host = runners_record(group, member->name);
     host.presence = member->presence;
     host.is_unheard = member->is_unheard;
+    host.is_excused = member->is_excused;
     host.candidacy = member->candidacy;
     // An order makes another host look unhealthy. Its announcement names any real obstacle.
     if (is_self || agent_group_mode(group) == MODE_RUNNING) {
