@@ -6,6 +6,7 @@ import re
 import manual
 from cases import case
 from clock import check, now, require_virtual_clock, wait_until
+from ctl import ctl
 from mqtt import Tap
 from reloading import Agent, quoted
 from subscriber import Subscriber, stored_agent
@@ -60,6 +61,30 @@ def leave_during_broker_outage_is_published_once(world: World) -> None:
     wait_until(now() + 20)
     agents[2].terminate()
     subscriber.expect("leave", "c")
+
+
+@case(seconds=30, timing=DEFAULTS)
+def event_that_waits_for_events_to_degrades_the_verdict(world: World) -> None:
+    """The verdict has `changes-stuck` once an event has waited a minute, and until the broker is back."""
+    require_virtual_clock()
+    bus = world.url
+    broker = world.start_broker()
+    subscriber = Subscriber(world)
+    agent = stored_agent(world, "a", "--events-to", broker.url, url=bus)
+    world.node("b", url=bus)
+    subscriber.expect("join", "ab", 30)
+    wait_until(now() + 10)
+    broker.kill()
+    wait_until(now() + 30)  # no event waits yet
+    world.node("c", url=bus)
+    wait_until(now() + 50)
+    check((done := ctl(agent, "check")).returncode == 0, done)
+    wait_until(now() + 25)
+    done = ctl(agent, "check")
+    check(done.returncode == 1 and "changes-stuck" in done.stdout and "events-to" in done.stdout, done)
+    broker.start()
+    world.await_event("verdict", 30, after=now(), node=agent)
+    check((done := ctl(agent, "check")).returncode == 0, done)
 
 
 @case(seconds=30, timing=DEFAULTS, slack=0.05)

@@ -644,6 +644,23 @@ TEST(full_register_drops_an_offline_name_only_for_one_that_it_observes)
 
 CASE("R14: stuck");
 
+TEST(agent_is_cut_off_only_while_an_old_event_waits_for_the_broker)
+{
+    const int64_t wait_ns = 60 * NS_PER_S;
+    settle();
+    facts->is_connected = false;
+    run(120 * 1000);
+    ck_assert(!member_register_is_cut_off(&agent, world.now_ns, wait_ns));
+
+    see("x", NAME_LOST);
+    run(59 * 1000);
+    ck_assert(!member_register_is_cut_off(&agent, world.now_ns, wait_ns));
+    run(TIMEOUT + 1000);
+    ck_assert(member_register_is_cut_off(&agent, world.now_ns, wait_ns));
+    facts->is_connected = true;
+    ck_assert(!member_register_is_cut_off(&agent, world.now_ns, wait_ns));
+}
+
 TEST(refused_event_is_repeated_with_its_identifier_until_the_broker_takes_it)
 {
     settle();

@@ -7,7 +7,10 @@
 
 #include <inttypes.h>
 
-enum { DUPLICATES_NAMED = 5 };
+enum {
+    DUPLICATES_NAMED = 5,
+    EVENTS_TO_WAIT_S = 60, // longer than a break of a mobile link, or a restart of the broker
+};
 
 static void add_duplicates(const struct name_register *names, int64_t now_ns, struct causes *causes)
 {
@@ -28,18 +31,30 @@ static const char *failure_of(const struct group_register *self)
     return self->failure[0] != '\0' ? self->failure : "the broker does not answer";
 }
 
-// Rule R14. An outage of the broker has a cause of its own.
+// Rule R14. An outage of the group's own broker has a cause of its own, unlike one of `events-to`.
 static void add_stuck(const struct group_register *self, int64_t now_ns, struct causes *causes)
 {
     const struct station_publisher *stations = &self->stations;
+    const struct member_register *members = &self->members;
+    const bool is_up = events_link_brokers(self->link).is_up;
+    const bool has_events_to = self->link != self->group->agent->link;
     const char *subject = NULL;
-    if (self->has_left || !events_link_brokers(self->link).is_up) {
+    if (self->has_left) {
         return;
     }
-    if (self->member_failure != NULL && member_register_is_stuck(&self->members, now_ns)) {
+
+    if (is_up && self->member_failure != NULL && member_register_is_stuck(members, now_ns)) {
         causes_add(causes, CAUSE_CHANGES_STUCK,
                    "the members' events wait: the broker %s to %s/event", self->member_failure,
                    self->topic);
+    } else if (has_events_to &&
+               member_register_is_cut_off(members, now_ns, EVENTS_TO_WAIT_S * NS_PER_S)) {
+        causes_add(causes, CAUSE_CHANGES_STUCK,
+                   "the members' events wait: the broker of `events-to` is unreachable");
+    }
+
+    if (!is_up) {
+        return;
     }
     if (self->has_stations && (!self->is_connected || actor_client_is_behind(self->client))) {
         return; // see add_blindness()

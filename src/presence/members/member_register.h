@@ -219,4 +219,15 @@ static inline bool member_register_is_stuck(const struct member_register *m, int
     return pace_is_stuck(&m->events.pace, now_ns);
 }
 
+// Whether an event has waited that long for a broker that is unreachable or silent (rule R14).
+static inline bool member_register_is_cut_off(const struct member_register *m, int64_t now_ns,
+                                              int64_t wait_ns)
+{
+    if (m->change_count == 0 || now_ns - m->changes[0].time.ns < wait_ns) {
+        return false;
+    }
+    // With a working broker, the event only waits for this agent's rank.
+    return !m->facts.is_connected || member_register_is_stuck(m, now_ns);
+}
+
 #endif

@@ -160,7 +160,8 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
                                 "topics of doc/acl/stations.acl"},
     [CAUSE_CHANGES_STUCK] =
         {"changes-stuck", LEVEL_DEGRADED, true,
-         "allow the topic in the broker's ACL, or raise its limits; the agent keeps trying"},
+         "check the network and the login, allow the topic in the broker's ACL, or raise its "
+         "limits; the agent keeps trying"},
     [CAUSE_AGENTS_DIFFER] = {"agents-differ", LEVEL_DEGRADED, false,
                              "give all agents with `stations` the same `watch` and `leave-after`"},
     [CAUSE_REGISTER_FULL] =
