@@ -63,6 +63,8 @@ def muted_site_in_every_output(world: World) -> None:
     check({"key": "site", "value": "south", "total": 3, "missing": 0, "muted": 2} in listed["tags"], listed)
     check(names(first) == ["w1", 's"2', "s1", "a", "b", "s3"], listed)
     check(names(first, state="muted") == ['s"2', "s1"] and len(names(first, search="muted")) == 3, listed)
+    check(names(first, muted=1) == ['s"2', "s1", "s3"] and listed["mutes"] == 3, listed)
+    check(page(first, after=page(first, limit=2)["next"])["offset"] == 2, "the second page has a wrong offset")
     table = run(first, "stations")
     check(table.startswith("1 online, 0 asleep, 3 offline (2 muted)\n"), table)
     check("s1\toffline\tlost, muted until 2" in table, table)

@@ -28,6 +28,7 @@ struct name_list {
     int (*compare)(const void *a, const void *b);
     struct name_cursor cursor;
     json_t *tag_counts;
+    size_t muted; // of all names, whether or not they match
     size_t matching, remaining, count;
     struct sort_key kept[]; // room for two pages
 };
@@ -130,6 +131,9 @@ static bool matches(const struct name_list *list, const struct name_view *view, 
     if (filter->wants_excused && !view->is_excused) {
         return false;
     }
+    if (filter->wants_muted && !view->is_muted) {
+        return false;
+    }
     if (filter->state != NAME_UNKNOWN && filter->state != view->state) {
         return false;
     }
@@ -204,6 +208,7 @@ static void visit(struct name_list *list, const struct name_view *view)
     if (list->filter.counts_tags) {
         tag_counts_add(list->tag_counts, view, json_object_get(details, "tags"));
     }
+    list->muted += view->is_muted;
     if (matches(list, view, details)) {
         keep(list, key_of(list, view));
     }
@@ -234,10 +239,11 @@ static json_t *page_json(struct name_list *list)
                          (json_int_t)list->matching, "stations", rows, "next",
                          next != NULL ? next + 1 : NULL, "outdated", outdated);
     }
-    return json_pack("{s:o?, s:I, s:o, s:s?, s:s*, s:o*}", "counts",
-                     register_counts_json(list->group), "matches", (json_int_t)list->matching,
-                     "names", rows, "next", next, "outdated", outdated, "tags",
-                     filter->counts_tags ? tag_counts_json(list->tag_counts) : NULL);
+    return json_pack(
+        "{s:o?, s:I, s:I, s:I, s:o, s:s?, s:s*, s:o*}", "counts", register_counts_json(list->group),
+        "mutes", (json_int_t)list->muted, "matches", (json_int_t)list->matching, "offset",
+        (json_int_t)(list->matching - list->remaining), "names", rows, "next", next, "outdated",
+        outdated, "tags", filter->counts_tags ? tag_counts_json(list->tag_counts) : NULL);
 }
 
 static bool run(void *work, struct stream *stream, int64_t until_ns)

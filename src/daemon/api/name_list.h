@@ -17,6 +17,7 @@ struct name_filter {
     bool counts_tags;      // of all names, whether or not they match
     bool wants_missing;    // and no others
     bool wants_excused;    // likewise
+    bool wants_muted;      // likewise, in any state
     enum name_state state; // NAME_UNKNOWN: any
     const char *search;    // words, each of which must occur, in any letter case
     const char *tag;       // KEY=VALUE, exactly

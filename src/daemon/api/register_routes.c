@@ -70,6 +70,7 @@ void register_routes_names(struct agent_group *group, const struct request *requ
                            struct response *response)
 {
     const struct name_filter filter = {.omits_stations = request_has_flag(request, "members"),
+                                       .wants_muted = request_has_flag(request, "muted"),
                                        .counts_tags = request_has_flag(request, "tags")};
     list(group, filter, request, response);
 }
