@@ -79,7 +79,8 @@ function takeState(state, age = 0) {
 	for (const about of state.groups) Object.assign(groupOf(about.group), {isJoined: true}).reconcile(about);
 	if (!agent.shown && agent.groups.size) {
 		$('main').hidden = false;
-		chooseGroup(agent.groups.get(nameInUrl()) ?? agent.groups.values().next().value);
+		followUrl();
+		addEventListener('hashchange', followUrl);
 	}
 	refresh();
 }
@@ -177,6 +178,7 @@ function askDetails() {
 	if (document.hidden || !agent.shown) return;
 	askHistory(agent.shown);
 	if (performance.now() > fleet.restsUntil) askNames();
+	askRecent();
 	askWeek();
 }
 

@@ -3,6 +3,7 @@
 
 const VERDICTS = {ok: 'OK', degraded: 'Degraded', failed: 'Failed'};
 const TONE_SHAPES = {ok: 'turn', degraded: 'come', failed: 'lost'};
+const TROUBLES = ['failed', 'alarm', 'degraded']; // tones, the worst first
 // With these causes of the verdict, a count without missing names may be wrong.
 const DOUBTFUL_CAUSES = ['disconnected', 'member-silent', 'one-way', 'stations-unheard', 'overloaded', 'register-full'];
 
@@ -45,6 +46,27 @@ function headlineOf({about, isJoined}) {
 	return {text: total > 1 ? `All ${total} are there` : 'One is there', tone: 'ok', isCount: true};
 }
 
+// What is wrong in a group, as `text` and `tone`; or null. A fault of the whole agent heads the page anyway.
+function troubleOf(group) {
+	const headline = headlineOf(group), state = group.about.verdict?.state;
+	if (headline.isOld || !agent.link.up) return null;
+	if (TROUBLES.includes(headline.tone)) return headline;
+	return TROUBLES.includes(state) ? {text: VERDICTS[state], tone: state} : null;
+}
+
+// The headline about the worst of the other groups, which replaces an all-clear of the shown one; or null.
+function headlineElsewhere(shown) {
+	const own = troubleOf(shown); // its verdict, which may have a cause that all groups share
+	const others = [...agent.groups.values()].map(group => ({name: group.name, ...troubleOf(group)}))
+		.filter(({text}) => text && text !== own?.text)
+		.sort((a, b) => TROUBLES.indexOf(a.tone) - TROUBLES.indexOf(b.tone));
+	if (!others.length) return null;
+
+	const [{name, text, tone}, ...rest] = others;
+	const more = rest.length ? `, and ${rest.length} more group${rest.length > 1 ? 's' : ''}` : '';
+	return {text: `${n(cut(name, 24))}: ${text}${more}`, tone};
+}
+
 // The verdict's summary names the leader only while there is no cause.
 function summaryOf({about, steady}) {
 	const {summary, causes} = about.verdict;
@@ -69,9 +91,15 @@ function showAdvice({causes = [], mode} = {}) {
 	}
 }
 
-function showCount({names: {online, asleep, muted}, verdict: {state}}) {
-	showState(VERDICTS[state] ?? 'No verdict yet', state);
-	write($('present'), [`${online} online`, asleep && `${asleep} asleep`, muted && `${muted} offline and muted`].filter(Boolean).join(', '));
+const countsOf = ({online, asleep, muted}) =>
+	[`${online} online`, asleep && `${asleep} asleep`, muted && `${muted} offline and muted`].filter(Boolean).join(', ');
+
+function showGroups() {
+	for (const button of $('groups').childNodes) {
+		const trouble = agent.groups.size > 1 ? troubleOf(button.group) : null;
+		write(button.lastChild, trouble ? ` ${trouble.text}` : '');
+		set(button.lastChild, 'class', trouble?.tone ?? '');
+	}
 }
 
 // Labels the rest of the page, and the dialog that may cover it.
@@ -86,15 +114,21 @@ function showDoubt(group, doubt) {
 }
 
 function showHeadline(group) {
-	const {text, tone, doubt, isCount = false, isOld} = headlineOf(group);
-	const title = `${text} · ${group.name} · ${agent.node}`;
+	const own = headlineOf(group), {text, tone, doubt, isCount, isOld} = own, {names, verdict} = group.about;
+	const other = TROUBLES.includes(tone) ? null : headlineElsewhere(group);
+	const title = other ? `${other.text} · ${agent.node}` : `${text} · ${group.name} · ${agent.node}`;
 	if (document.title !== title) document.title = title;
 
-	document.body.classList.toggle('answers', isCount);
-	$('answer').hidden = !isCount;
-	write($('headline'), isCount ? text : '');
-	set($('headline'), 'class', isCount ? tone : '');
-	if (isCount) showCount(group.about);
+	const answer = isCount ? other ?? own : other; // it has the verdict beside it
+	const present = [other && `This page shows ${n(group.name)}`, isCount && countsOf(names)];
+	document.body.classList.toggle('answers', !!answer);
+	document.body.classList.toggle('elsewhere', !!other);
+	set($('state'), 'data-group', n(cut(group.name, 24)));
+	$('answer').hidden = !answer;
+	write($('headline'), answer?.text ?? '');
+	set($('headline'), 'class', answer?.tone ?? '');
+	write($('present'), present.filter(Boolean).join(': '));
+	if (isCount) showState(VERDICTS[verdict.state] ?? 'No verdict yet', verdict.state);
 	else showState(text, tone);
 
 	write($('summary'), doubt ? '' : sentence(summaryOf(group)));

@@ -3,20 +3,23 @@
 
 // The agent searches and pages, so the size of the fleet costs the browser nothing.
 const PAGE_ROWS = 100, BARS_MAX = 12;
+const REST_MAX_MS = 8000; // a slow response delays the next request, but a live page must not fall further behind
 const fleet = {state: '', trail: [], rows: [], restsUntil: 0}; // `trail` has the end of each earlier page
 const monoOf = time => Date.parse(time) / 1000 - clock.utc;
 const lasting = s => s < 60 ? `${Math.max(Math.round(s), 0)} s` : s < 100 ? '1 min' : span(s);
-const ageOf = time => time ? lasting(clock.now() - monoOf(time)) : '';
+// `earlier` says that a state has begun before its time, unseen.
+const ageOf = ({since, earlier}) => since ? (earlier ? 'at least ' : '') + lasting(clock.now() - monoOf(since)) : '';
 const CALENDAR = new Intl.DateTimeFormat('en-GB', {day: 'numeric', month: 'short'});
 const moment = time => time ? `${CALENDAR.format(new Date(time))} ${dated(time).slice(11, 16)}` : '';
+const beginning = (time, earlier) => (earlier ? 'before ' : '') + moment(time);
 const tagsOf = about => Object.entries(about.tags ?? {}).map(([key, text]) => `${key}=${text}`).join(' ');
 const NAME_COLUMNS = Object.entries({
 	Name: s => s.name,
 	State: s => [s.missing ? 'missing' : s.state, s.reason, s.until && `until ${moment(s.until)}`,
 		s.muted && 'muted' + (s.muted_until ? ` until ${moment(s.muted_until)}` : ''),
 		s.duplicate && 'duplicate name', s.skipped && `unreadable: ${s.skipped.join(' ')}`].filter(Boolean).join(', '),
-	For: s => ageOf(s.since),
-	Since: s => moment(s.since),
+	For: ageOf,
+	Since: s => beginning(s.since, s.earlier),
 	Role: null, // see showMarks()
 	Tags: tagsOf,
 	'Last seen': s => moment(s.seen),
@@ -52,14 +55,14 @@ function showBars({tags}) {
 	const create = () => make('button', {}, make('bdi'), make('span', {class: 'alarm'}),
 		draw('svg', {class: 'strip', 'aria-hidden': true},
 			...['muted', 'alarm'].map(tone => draw('rect', {class: tone, height: '100%'}))), make('span'));
-	showEach($('bars'), fleet.hasAllBars ? values : values.slice(0, BARS_MAX), create, (button, {value, missing, muted = 0, total, since}) => {
+	showEach($('bars'), fleet.hasAllBars ? values : values.slice(0, BARS_MAX), create, (button, {value, missing, muted = 0, total, since, earlier}) => {
 		const [title, age, bar, words] = button.childNodes, tag = `${key}=${value}`;
 		write(title, value);
-		write(age, missing ? `for ${ageOf(since)}` : '');
+		write(age, missing ? `for ${ageOf({since, earlier})}` : '');
 		const share = count => count && Math.max(100 * count / total, 2);
 		set(bar.firstChild, 'width', `${share(missing) + share(muted)}%`); // the missing cover its beginning
 		set(bar.lastChild, 'width', `${share(missing)}%`);
-		write(words, missing ? `${missing} of ${total} missing` : muted ? `${muted} of ${total} muted` : `${total} of ${total} there`);
+		write(words, missing ? `${missing} of ${total} missing` : muted ? `${muted} of ${total} muted and offline` : `${total} of ${total} there`);
 		set(words, 'class', missing ? 'alarm' : 'soft');
 		set(button, 'aria-pressed', tag === fleet.tag);
 		button.onclick = () => {
@@ -125,14 +128,13 @@ function noMatch() {
 	return `No name found with the ${filters.length > 1 ? 'filters' : 'filter'} ${filters.join(' and ')}`;
 }
 
-function showNames({counts, matches, names, next}) {
+function showNames({counts, mutes, matches, offset, names, next}) {
 	const isComplete = !next && !fleet.trail.length && !fleet.state && !fleet.tag && !$('search').value;
 	fleet.rows = isComplete ? [...names, ...strictRows(agent.shown, names)] : names;
-	const skipped = fleet.trail.length * PAGE_ROWS;
 	for (const button of $('states').childNodes) {
-		const state = button.value;
-		button.hidden = state === 'muted' && !counts.muted && state !== fleet.state;
-		write(button, button.hidden ? '' : state ? `${counts[state] ?? 0} ${state}` : `All ${counts.total}`);
+		const state = button.value, count = state === 'muted' ? mutes : counts[state];
+		button.hidden = state === 'muted' && !count && state !== fleet.state;
+		write(button, button.hidden ? '' : state ? `${count} ${state}` : `All ${counts.total}`);
 		set(button, 'aria-pressed', state === fleet.state);
 		button.classList.toggle('alarm', state === 'missing' && counts.missing > 0);
 	}
@@ -143,8 +145,8 @@ function showNames({counts, matches, names, next}) {
 		cells[1].classList.toggle('alarm', row.missing || !!row.duplicate);
 	});
 	$('matches').hidden = isComplete;
-	write($('matches'), names.length ? `${skipped + 1} to ${skipped + names.length} of ${matches}` : noMatch());
-	$('back').hidden = !skipped;
+	write($('matches'), names.length ? `${offset + 1} to ${offset + names.length} of ${matches}` : noMatch());
+	$('back').hidden = !offset;
 	$('next').hidden = !next;
 	const trail = [...fleet.trail, next];
 	$('next').onclick = () => turnPage(trail);
@@ -153,8 +155,8 @@ function showNames({counts, matches, names, next}) {
 const pathOf = (route, query) => `/v1/groups/${encodeURIComponent(agent.shown.name)}/${route}?` + Object.entries(query)
 	.filter(([, value]) => value).map(([key, value]) => `${key}=${encodeURIComponent(value)}`).join('&');
 
-const namesPath = () => pathOf('names', {state: fleet.state, tag: fleet.tag, search: $('search').value,
-	after: fleet.trail.at(-1), limit: PAGE_ROWS, tags: 1});
+const namesPath = () => pathOf('names', {...fleet.state === 'muted' ? {muted: 1} : {state: fleet.state},
+	tag: fleet.tag, search: $('search').value, after: fleet.trail.at(-1), limit: PAGE_ROWS, tags: 1});
 
 // The rows of an earlier search are not shown as the result of one that has failed.
 function showSearch({about}) {
@@ -172,11 +174,16 @@ async function askNames() {
 	const path = namesPath();
 	fleet.isAsking = true;
 	const page = await askJson(path).catch(error => error);
-	Object.assign(fleet, {isAsking: false, restsUntil: began + Math.min(10 * (performance.now() - began), 8000)});
+	Object.assign(fleet, {isAsking: false, restsUntil: began + Math.min(10 * (performance.now() - began), REST_MAX_MS)});
 	if (path !== namesPath()) return askNames();
 	fleet.failure = page.counts ? null : page;
 	if (fleet.failure) return;
-	if (page.counts.missing !== fleet.page?.counts.missing) recent.dueAt = 0;
+
+	// The list has shrunk since the reader turned to this page.
+	if (fleet.trail.length && (page.matches <= PAGE_ROWS || !page.offset)) return selectNames();
+	if (fleet.trail.length && !page.names.length) return selectNames({trail: fleet.trail.slice(0, -1)});
+
+	if (['missing', 'muted'].some(key => page.counts[key] !== fleet.page?.counts[key])) recent.dueAt = 0;
 	Object.assign(fleet, {page, path});
 	showBars(page);
 	showNames(page);

@@ -3,15 +3,16 @@
 
 // --- The week's outages ---
 
-const RECENT_ROWS = 8, FOLDED_NAMES = 3, RECENT_MS = 60000;
+const RECENT_ROWS = 8, FOLDED_NAMES = 3, ALL_NAMES = 1e6, RECENT_MS = 60000;
 const recent = {dueAt: 0, restsUntil: 0, unfolded: new Set()};
 
 // An outage of one or more names, in words: [when, who, why]. Unfolded, it has all that the API gives.
-function tell({from, earlier, until, end, count, total, missing, names, shared, causes, reasons}, isUnfolded) {
-	const begin = (earlier ? 'before ' : '') + moment(from);
+function tell({from, earlier, until, end, forgotten, count, total, missing, muted, names, shared, causes, reasons}, isUnfolded) {
+	const begin = beginning(from, earlier);
 	const isOneDay = until && dated(from).slice(0, 10) === dated(until).slice(0, 10);
-	const when = end === 'lasts' ? `since ${begin}`
-		: `${begin} to ${isOneDay ? dated(until).slice(11, 16) : moment(until) || 'an unknown time'}`;
+	let when = `${begin} to ${isOneDay ? dated(until).slice(11, 16) : moment(until) || 'an unknown time'}`;
+	if (end === 'lasts') when = `since ${begin}`;
+	if (forgotten) when = `${begin} until forgotten`;
 
 	const listed = isUnfolded ? names : names.slice(0, FOLDED_NAMES);
 	let who = listed.map(n).join(', ') + (total > listed.length ? ` and ${total - listed.length} more` : '');
@@ -21,11 +22,12 @@ function tell({from, earlier, until, end, count, total, missing, names, shared, 
 
 	const words = Object.entries(causes);
 	if (isUnfolded || !words.length) words.push(...Object.entries(reasons));
+	if (muted) words.push(['muted', muted]);
 	return [when, who, words.map(([word, some]) => some < count ? `${some} ${word}` : word).join(', ')];
 }
 
 // Writes `text` into the element: as a button that folds and unfolds `key`, if the outage has more names to show.
-function writeFoldable(element, text, {total, shared}, key) {
+function writeFoldable(element, text, {total, names, shared}, key) {
 	if (total <= FOLDED_NAMES && !shared) return element.replaceChildren(text);
 	if (!element.firstElementChild) element.replaceChildren(make('button'));
 	const button = element.firstElementChild;
@@ -34,14 +36,15 @@ function writeFoldable(element, text, {total, shared}, key) {
 	button.onclick = () => {
 		if (!recent.unfolded.delete(key)) recent.unfolded.add(key);
 		showRecent(recent.page);
+		if (names.length < total) selectRecent(recent.limit);
 	};
 }
 
 function showPastOutage(row, outage) {
-	const {from, names, earlier, until, count, total, missing, length_s} = outage, key = `${from} ${names[0]}`;
+	const {from, names, earlier, until, count, total, missing, muted, length_s} = outage, key = `${from} ${names[0]}`;
 	const [when, who, why] = tell(outage, recent.unfolded.has(key));
 	const length = count > total ? '' : (earlier || !until ? 'at least ' : '') + lasting(length_s);
-	set(row, 'class', missing ? 'alarm' : '');
+	set(row, 'class', missing > muted ? 'alarm' : '');
 	write(row.childNodes[0], when);
 	writeFoldable(row.childNodes[1], who, outage, key);
 	write(row.childNodes[2], [why, length].filter(Boolean).join(' · '));
@@ -58,15 +61,16 @@ function showRecent(page) {
 	writeFoldable($('night'), tell(largest, recent.unfolded.has('largest')).filter(Boolean).join(', '), largest, 'largest');
 }
 
-// The agent reads its whole journal for this, so a request follows news, and a slow one a long rest.
+// The agent reads its whole journal for this, so a request follows news, and a slow one a rest.
 async function askRecent() {
-	const began = performance.now(), wanted = () => pathOf('outages/recent', {limit: recent.limit}), path = wanted();
-	if (recent.isAsking || began < Math.max(recent.dueAt, recent.restsUntil)) return;
+	const wanted = () => pathOf('outages/recent', {limit: recent.limit, names: recent.unfolded.size && ALL_NAMES});
+	const began = performance.now(), path = wanted();
+	if (!fleet.page || recent.isAsking || began < Math.max(recent.dueAt, recent.restsUntil)) return;
 	Object.assign(recent, {isAsking: true, dueAt: began + RECENT_MS});
 	const page = await askJson(path).catch(error => error);
 	recent.isAsking = false;
 	if (path !== wanted()) return selectRecent(recent.limit);
-	recent.restsUntil = began + Math.min(20 * (performance.now() - began), RECENT_MS);
+	recent.restsUntil = began + Math.min(20 * (performance.now() - began), REST_MAX_MS);
 	$('recent').hidden = false;
 	if (page.outages) return showRecent(page);
 	write($('period'), sentence(page.message));
@@ -75,7 +79,7 @@ async function askRecent() {
 
 function selectRecent(limit) {
 	Object.assign(recent, {limit, dueAt: 0, restsUntil: 0});
-	if (fleet.page) askRecent();
+	askRecent();
 }
 
 $('older').onclick = () => selectRecent(Math.min(5 * recent.limit, 10000));
@@ -84,6 +88,13 @@ $('older').onclick = () => selectRecent(Math.min(5 * recent.limit, 10000));
 
 const DAY_MS = 86400000, WEEK_MS = 7 * DAY_MS, WEEK_REST_MS = 15000;
 let week = {}; // the dialog's name, and the state of its requests
+
+function describeOutage({from, earlier, until, length_s, reason, cause, dropped, forgotten}) {
+	const isMuted = !until && fleet.rows.some(({name, muted}) => name === week.name && muted);
+	const words = [reason, cause, isMuted && 'muted', dropped && (forgotten ? 'forgotten' : 'end unknown')];
+	return [beginning(from, earlier), (dropped || earlier ? 'at least ' : '') + lasting(length_s) + (until ? '' : ' so far'),
+		words.filter(Boolean).join(', '), until || isMuted ? '' : 'alarm'];
+}
 
 function showWeek({from, until, count, missing_s, availability, outages, unknown, next}) {
 	const start = Date.parse(until) - WEEK_MS;
@@ -100,11 +111,10 @@ function showWeek({from, until, count, missing_s, availability, outages, unknown
 		...outages.filter(isShort).map(paint('alarm', .4))));
 	$('days').replaceChildren(...[moment(start), moment(start + WEEK_MS / 2), 'now'].map(text => make('span', {}, text)));
 	const share = availability === null ? '' : ` There for ${Math.floor(1e4 * availability) / 100} % of the known time.`;
+	const sum = (outages.some(({earlier}) => earlier) ? 'at least ' : '') + lasting(missing_s);
 	write($('total'), `${count || 'No'} outage${count > 1 ? 's' : ''} since ${moment(from)}` +
-		`${count ? `, ${lasting(missing_s)} in all` : ''}.${share}`);
-	showList($('outages'), outages.map(({from, until, length_s, reason, cause, dropped}) =>
-		[moment(from), (dropped ? 'at least ' : '') + lasting(length_s) + (until ? '' : ' so far'),
-			[reason, cause, dropped && 'end unknown'].filter(Boolean).join(', '), until ? '' : 'alarm']));
+		`${count ? `, ${sum} in all` : ''}.${share}`);
+	showList($('outages'), outages.map(describeOutage));
 }
 
 // Keeps the open dialog current. The agent reads its whole journal for this, so a slow request is followed by a rest.

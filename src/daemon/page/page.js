@@ -28,6 +28,7 @@ function showPage() {
 		for (const [role, isUsed] of Object.entries(group.about.uses)) document.body.classList.toggle(`no-${role}`, !isUsed);
 	}
 	showHeadline(group);
+	showGroups();
 	showSearch(group);
 	showFacts(group);
 	showHealth(group, now);
@@ -54,8 +55,15 @@ function nameInUrl() {
 	}
 }
 
+function followUrl() {
+	const group = agent.groups.get(nameInUrl()) ?? agent.groups.values().next().value;
+	if (group !== agent.shown) chooseGroup(group);
+}
+
 function chooseGroup(group) {
 	agent.shown = group;
+	$('week').close();
+	recent.unfolded.clear();
 	$('frame').replaceChildren(group.timeline.svg);
 	$('happened').replaceChildren(group.list);
 	for (const button of $('groups').childNodes) set(button, 'aria-pressed', button.group === group);
@@ -72,7 +80,7 @@ function groupOf(name) {
 	if (!group) {
 		group = new Group(name);
 		agent.groups.set(name, group);
-		const button = make('button', {'aria-pressed': false}, make('bdi', {}, name));
+		const button = make('button', {'aria-pressed': false}, make('bdi', {}, name), make('span'));
 		button.group = group;
 		button.onclick = () => {
 			chooseGroup(group);

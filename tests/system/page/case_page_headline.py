@@ -27,12 +27,16 @@ class Way(Proxy):
     """The network between the browser and the agent, which may delay each response."""
 
     delay = 0.0
+    hiccup = b""  # the next request with these words takes 3 s
 
     def forward(self, pair: Pair, source: socket.socket, sink: socket.socket) -> None:
         try:
             while data := source.recv(1 << 20):
                 if source is pair.broker:
                     time.sleep(self.delay)
+                elif self.hiccup and self.hiccup in data:
+                    self.hiccup = b""
+                    time.sleep(3)
                 sink.sendall(data)
         except OSError:
             pass  # the other direction has closed both ends
