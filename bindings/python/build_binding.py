@@ -185,7 +185,8 @@ enum actor_name_state { ACTOR_NAME_ONLINE, ... };
 enum actor_list_status { ACTOR_LIST_PARTIAL, ... };
 struct actor_follower;
 struct actor_change {
-    const char *name; enum actor_name_state state; const char *reason; int64_t since_ms; bool is_station; ...;
+    const char *name; enum actor_name_state state; const char *reason; int64_t since_ms; bool is_station;
+    bool is_earlier; ...;
 };
 struct actor_follow_callbacks {
     void (*change)(void *, const struct actor_change *);

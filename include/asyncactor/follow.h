@@ -28,6 +28,7 @@ struct actor_change {
     const char *reason; // why the name is offline, as in a `leave`; otherwise ""
     int64_t since_ms;   // when the state began, in milliseconds since 1970
     bool is_station;
+    bool is_earlier; // the name was offline before `since_ms`, since an unknown time
 };
 
 // How far the reported states can be trusted. A follower begins with ACTOR_LIST_PARTIAL.

@@ -14,6 +14,7 @@ struct followed_state {
     char reason[FOLLOWER_REASON_BYTES]; // text, because a later agent may have more reasons
     enum name_state state;
     bool is_station;
+    bool is_earlier; // the state began before `since_ms`
 };
 
 struct followed_name {

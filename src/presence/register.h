@@ -64,6 +64,7 @@ struct absence {
     enum absence_cause cause;
     bool is_open;        // the absence has not ended
     bool follows_report; // no report can have been missed between `seen_ms` and the beginning
+    bool began_earlier;  // the name was gone before the agents first learned of it (rule R17)
 };
 enum { ROW_ABSENCES = 2, ROW_RETRY_MAX_S = 3600 };
 
@@ -395,6 +396,12 @@ static inline bool register_awaits_event(const struct name_register *names,
                                          const struct register_entry *entry)
 {
     return entry->row.is_event_pending && !names->are_events_stuck;
+}
+
+// Rule R17: whether the name is offline, and has been since an unknown time before `since_ms`.
+static inline bool row_has_left_earlier(const struct register_row *row)
+{
+    return row->state == NAME_OFFLINE && row->absences[0].is_open && row->absences[0].began_earlier;
 }
 
 static inline int64_t time_distance(int64_t a, int64_t b)

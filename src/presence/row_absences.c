@@ -126,9 +126,15 @@ void absences_merge(struct register_row *row, const struct register_row *loser, 
     for (int i = 0; i < ROW_ABSENCES * ROW_ABSENCES; i++) {
         struct absence *own = &row->absences[i / ROW_ABSENCES];
         const struct absence *copy = &loser->absences[i % ROW_ABSENCES];
-        if (own->left_ms == copy->left_ms && knows_more(copy, own)) {
+        if (own->left_ms != copy->left_ms) {
+            continue;
+        }
+        // A copy lacks the mark if it has passed through a release that does not know it.
+        const bool began_earlier = own->began_earlier || copy->began_earlier;
+        if (knows_more(copy, own)) {
             *own = *copy;
         }
+        own->began_earlier = began_earlier;
     }
     if (name_is_joined(row->state) && last->is_open) {
         follow_join(row, is_next);
@@ -145,8 +151,9 @@ void absences_merge(struct register_row *row, const struct register_row *loser, 
 
 uint32_t absence_hash(const struct absence *absence)
 {
-    const int64_t facts[] = {absence->left_ms,  absence->joined_ms, absence->missing_ms,
-                             absence->absent_s, absence->reason,    absence->is_open};
+    const int64_t facts[] = {absence->left_ms,      absence->joined_ms, absence->missing_ms,
+                             absence->absent_s,     absence->reason,    absence->is_open,
+                             absence->began_earlier};
     uint64_t hash = 0;
     for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {
         hash = splitmix_mix(hash + (uint64_t)facts[i] + 1);

@@ -156,7 +156,7 @@ MEMBER = ACTORD.parent / "tests/interop/member"  # prints the library's events
 OPTIONAL_IN_ALL = {"epoch", "term"}
 OPTIONAL = {
     "join": {"station", "tags", "initial", "absent", "cause"},
-    "leave": {"station", "tags", "initial"},
+    "leave": {"station", "tags", "initial", "earlier"},
     "steady": {"notice"},
     "unsteady": {"by"},
     "renew": {"reason"},

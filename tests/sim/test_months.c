@@ -503,6 +503,11 @@ static void open_world(uint64_t seed)
         memset(agent, 0, offsetof(struct agent, connect_ns));
         agent->name = DEVICES + (int)(agent - agents);
     }
+    // Rule R17: the broker retains the will of a device that was dead before the first agent.
+    if (seed % 4 == 0) {
+        site.devices[SENSOR].word = NAME_OFFLINE;
+        trial.records[SENSOR].may_leave = true;
+    }
     repair_and_run(HOUR_NS);
     trial.is_calm = true;
     for (int name = 0; name < DEVICES; name++) {

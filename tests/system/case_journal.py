@@ -3,8 +3,10 @@
 
 import contextlib
 import csv
+import json
 import os
 import pathlib
+import shutil
 import subprocess
 
 import api
@@ -12,7 +14,7 @@ from cases import case
 from clock import Skip, check
 from ctl import ask, ctl, start_agent
 from station_reports import report, start_keeper
-from subscriber import Subscriber, stored_agent
+from subscriber import Subscriber, read_state, stored_agent
 from world import TOLERANT, World
 
 OPTIONS = "--stations", "--leave-after", "0"
@@ -79,7 +81,7 @@ def recent_outages_name_the_site(world: World) -> None:
         return [(row["UNTIL"][:7], row["WHO"], row["WHY"]) for row in table(agent, "outages", "--recent")]
 
     month = ask(agent, "outages", "s3")["outages"][0]["until"][:7]
-    expected = [("unknown", "n1", "lost"), (month, "all 3 with site=s", "lost")]
+    expected = [("forgott", "n1", "lost"), (month, "all 3 with site=s", "lost")]
     world.wait("the groups", 5, lambda: recent() == expected)
     ranking = {row["NAME"]: row["NOW"] for row in table(agent, "outages")}
     check(ranking == dict.fromkeys(south, "there") | {"n1": "dropped"}, ranking)
@@ -196,6 +198,43 @@ def return_that_no_agent_heard_has_no_time(world: World) -> None:
 
     expected = {name: [(name != "late", name == "late")] for name in names}
     world.wait(f"the ends {expected}", 10, lambda: ends() == expected)
+
+
+@case(seconds=30, timing=TOLERANT, long_lease=True)
+def device_that_was_dead_at_the_first_start_has_left_earlier(world: World) -> None:
+    """Each output marks its time, and not that of a later death, also after a restart and after a loss of the files."""
+    world.start_broker()
+    options = (*OPTIONS, "--watch", "tasmota")
+    topic, events = Subscriber(world, stations=True), world.tap("actor/g/event")
+    topic.tap.publish("tele/cellar/LWT", b"Offline", retain=True)
+    topic.tap.publish("tele/garage/LWT", b"Online", retain=True)
+    agent = start_keeper(world, *options)
+    read_state(world, "garage", "online")
+    topic.tap.publish("tele/garage/LWT", b"Offline", retain=True)
+    check("earlier" not in read_state(world, "garage", "offline"), "an exact time is marked")
+    check(read_state(world, "cellar", "offline")["earlier"], "the state topic has no mark")
+    for heard in [json.loads(each.payload) for each in list(events.heard)], [each.data for each in world.events("leave")]:
+        check([event["member"] for event in heard if event.get("earlier")] == ["cellar"], f"the events are {heard}")
+
+    def marked():
+        lines = [line.split() for words in (["stations"], ["outages", "--recent"]) for line in ctl(agent, *words).stdout.splitlines()]
+        in_tables = [name for line in lines for name in ("cellar", "garage") if name in line and "before:" in "".join(line)]
+        pages = {name: api.ask(agent.socket, f"/v1/groups/g/outages?name={name}")[1] for name in ("cellar", "garage")}
+        return in_tables, {name: [row.get("earlier") for row in page.get("outages", ())] for name, page in pages.items()}
+
+    expected = ["cellar", "cellar"], {"cellar": [True], "garage": [None]}
+    world.wait("the marks", 5, lambda: marked() == expected)
+    for loses_files in False, True:
+        agent.terminate()
+        agent.wait(10)
+        if loses_files:
+            shutil.rmtree(world.dir / "a")
+        agent = start_keeper(world, *options)
+        world.wait("the restored marks", 20, lambda: marked() == expected)
+
+    check(ctl(agent, "forget", "cellar").returncode == 0, "cellar is not forgotten")
+    (outage,) = ask(agent, "outages", "cellar")["outages"]
+    check(outage["forgotten"] and outage["dropped"] and outage["earlier"], outage)
 
 
 @case(seconds=12, timing=TOLERANT, long_lease=True)

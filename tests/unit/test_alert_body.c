@@ -202,6 +202,20 @@ TEST(returning_site_is_named)
                              "Still missing: p5.");
 }
 
+TEST(absence_without_a_beginning_gives_a_lower_bound)
+{
+    add(1, "p", NAME_ONLINE, north);
+    add(3, "p", NAME_ONLINE, south);
+    for (uint32_t i = 0; i < count; i++) {
+        report(names[i], 990);
+        set_absence(i, i == 3 ? 7200 : 900, ABSENCE_UNKNOWN);
+    }
+    entries[1].row.absences[0].began_earlier = true;
+    add(1, "p", NAME_ONLINE, north);
+    ck_assert_str_eq(text(), "g: all 5 are there. Back: all 3 with site=south after at least 15 "
+                             "min, p0 after 15 min.");
+}
+
 TEST(each_absence_has_its_own_length)
 {
     add(2, "p", NAME_ONLINE, NULL);

@@ -207,6 +207,33 @@ TEST(retained_will_of_an_unknown_name_counts_at_once)
     ck_assert(agent.leaves == 1 && agent.joins == 0);
 }
 
+CASE("R17: earlier");
+
+// A retained will, a live will, retained telemetry and a report each introduce the name.
+TEST(only_a_name_that_was_never_heard_has_left_earlier, .loops = 4)
+{
+    const bool is_old = _i % 2 == 0;
+    if (_i < 2) {
+        WILL(.is_old = is_old);
+    } else {
+        SAY(NAME_ONLINE, .is_old = is_old, .is_telemetry = true, .for_s = 10);
+    }
+    run(200);
+    ck_assert_int_eq(agent.leaves, 1);
+    ck_assert_int_eq(row_has_left_earlier(&agent.memory[0].row), is_old);
+}
+
+CASE("R9: forgetting");
+
+TEST(forgetting_an_online_name_is_a_leave_but_no_absence)
+{
+    SAY(NAME_ONLINE, .for_s = 0);
+    run(10);
+    station_publisher_forget(&agent.publisher, agent.memory);
+    run(10);
+    ck_assert(agent.leaves == 1 && agent.memory[0].row.absences[0].left_ms == 0);
+}
+
 CASE("R5: word");
 
 TEST(retained_word_counts_if_it_differs)

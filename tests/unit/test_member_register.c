@@ -721,6 +721,61 @@ TEST(leave_and_return_between_two_timers_keep_their_reasons_and_times)
     ck_assert_int_eq(entry_of("x")->row.absences[1].missing_ms, 5);
 }
 
+// The agent "a" has just started, and so ends the absence without a time. Its row arrives after
+// this agent's own join, before it, or long before it. In the last loop, "m" has reconnected too.
+TEST(agent_that_saw_the_return_dates_the_row_of_another, .loops = 4)
+{
+    settle();
+    add_agent("a", PUBLISHER);
+    see("x", NAME_LOST);
+    run(TIMEOUT);
+    if (_i == 3) {
+        reconnect_after(GAP);
+    }
+
+    struct wire_row wire = published("x", NAME_RETURNED);
+    wire.row.absences[0].is_open = false;
+    clear();
+    if (_i == 0) {
+        see("x", NAME_RETURNED);
+        receive_row(wire);
+    } else {
+        receive_row(wire);
+        run(_i == 2 ? 5 * GAP : 0);
+        see("x", NAME_RETURNED);
+    }
+    run(GAP);
+
+    const int64_t missing_ms = _i < 2 ? TIMEOUT : 0;
+    ck_assert_int_eq(entry_of("x")->row.absences[0].missing_ms, missing_ms);
+    ck_assert_int_eq(seen.row_of_x.row.absences[0].missing_ms, missing_ms);
+}
+
+CASE("R17: earlier");
+
+TEST(member_that_only_a_presence_record_has_shown_has_left_earlier, .loops = 2)
+{
+    if (_i == 0) {
+        restore(published("x", NAME_NEW));
+    }
+    see("m", NAME_NEW);
+    step((struct member_input){MEMBER_INPUT_PRESENCE_RECORD, .name = "x"});
+    run(2 * TIMEOUT);
+    ck_assert_int_eq(row_has_left_earlier(&seen.row_of_x.row), _i);
+
+    // Release 0.14.0 passes the row on without the mark.
+    struct wire_row copy = seen.row_of_x;
+    copy.row.absences[0].began_earlier = false;
+    receive_row(copy);
+    ck_assert_int_eq(row_has_left_earlier(&entry_of("x")->row), _i);
+
+    see("x", NAME_RETURNED);
+    see("x", NAME_LOST);
+    run(GAP);
+    ck_assert(!row_has_left_earlier(&seen.row_of_x.row));
+    ck_assert_int_eq(seen.row_of_x.row.absences[1].began_earlier, _i);
+}
+
 CASE("R19: absences of other rows");
 
 // The times count from the end of an interruption, and the absence begins a gap after that.

@@ -518,6 +518,36 @@ TEST(names_that_fail_together_three_times_are_three_groups)
     expect_group(item("outages", 0), 3000, 3700, "a1", 4);
 }
 
+static bool has_flag(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
+
+TEST(forgotten_name_shares_no_group_with_one_that_has_returned_at_an_unknown_time)
+{
+    add_fleet(0, 10, "n1");
+    record(100, true, 100, 0);
+    add(110, JOURNAL_LEAVE, "n2", NAME_LOST);
+    add(600, JOURNAL_REMOVAL, "n2", NAME_LOST);
+    record(700, true, 100, -1);
+    expect_groups(2);
+    ck_assert(has_flag(item("outages", 0), "forgotten"));
+    ck_assert(!has_flag(item("outages", 1), "forgotten"));
+    ck_assert_pstr_eq(text(item("outages", 0), "end"), "unknown");
+}
+
+TEST(outage_without_a_beginning_shares_no_group_with_an_exact_one)
+{
+    struct journal_line line;
+    const struct absence absence = {.left_ms = 5000, .is_open = true, .began_earlier = true};
+    add_fleet(0, 10, "n1 s1");
+    journal_write_absence(&line, &(struct journal_absence){5000, absence, .name = "n1"});
+    add_text(line.bytes);
+    add(60, JOURNAL_LEAVE, "s1", NAME_LOST);
+    expect_groups(2);
+    ck_assert(!has_flag(item("outages", 0), "earlier") && has_flag(item("outages", 1), "earlier"));
+}
+
 // Another agent has recorded the return without a time. The second period begins in the outage.
 TEST(outage_with_an_unknown_end_is_as_long_as_was_heard, .loops = 2)
 {

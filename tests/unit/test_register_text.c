@@ -117,5 +117,10 @@ TEST(state_topic_gives_the_state_the_sleep_and_the_tags)
     text = expand("{'state':'offline','reason':'lost','serial':7}");
     ck_assert(register_parse_state(text, strlen(text), &row, details));
     ck_assert(row.reason == NAME_LOST && row.serial == 7 && row.for_s == 0 && details[0] == '\0');
+    ck_assert(!row_has_left_earlier(&row));
+
+    text = expand("{'state':'offline','since':'1970-01-01T00:00:01.000Z','earlier':true}");
+    ck_assert(register_parse_state(text, strlen(text), &row, details));
+    ck_assert(row_has_left_earlier(&row) && row.absences[0].left_ms == 1000);
     ck_assert(!register_parse_state("{}", 2, &row, details));
 }

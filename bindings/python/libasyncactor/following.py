@@ -36,6 +36,7 @@ class Change:
     reason: str | None
     since: datetime.datetime
     is_station: bool
+    is_earlier: bool = False  # the name was offline before `since`, since an unknown time
 
 
 class ListStatus(enum.Enum):
@@ -104,7 +105,8 @@ _running: dict[_Subscription, Any] = {}  # the C library points into these objec
 def follow_changed(handle: Any, change: Any) -> None:
     state = text(lib.actor_name_state_text(change.state))
     since = _EPOCH + datetime.timedelta(milliseconds=change.since_ms)
-    ffi.from_handle(handle).put(Change(text(change.name), state, text(change.reason) or None, since, change.is_station))
+    reason = text(change.reason) or None
+    ffi.from_handle(handle).put(Change(text(change.name), state, reason, since, change.is_station, change.is_earlier))
 
 
 @ffi.def_extern()

@@ -6,8 +6,9 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-enum { TAGS_MAX_BYTES = 1024 };
+enum { TAGS_MAX_BYTES = 1024, TIME_MAX_BYTES = 64 };
 
 void columns_add(struct columns *table, const char *text)
 {
@@ -25,6 +26,20 @@ void columns_add(struct columns *table, const char *text)
     if (copy != NULL) {
         table->cells[table->count++] = copy;
     }
+}
+
+void columns_add_beginning(struct columns *table, const json_t *object, const char *key)
+{
+    const char *time = json_string_value(json_object_get(object, key));
+    if (time == NULL || !json_is_true(json_object_get(object, "earlier"))) {
+        columns_add(table, time);
+        return;
+    }
+
+    const bool may_have_blank = table->is_csv || isatty(STDOUT_FILENO);
+    char cell[TIME_MAX_BYTES];
+    snprintf(cell, sizeof cell, "before%c%s", may_have_blank ? ' ' : ':', time);
+    columns_add(table, cell);
 }
 
 void columns_add_tags(struct columns *table, json_t *tags)

@@ -22,6 +22,10 @@ struct columns {
 // cell is dropped if memory runs out.
 void columns_add(struct columns *table, const char *text);
 
+// Appends the time at `key` of `object`, and marks it if the object has `"earlier": true`. In a
+// tab-separated table the mark has no blank, since scripts may also split at blanks.
+void columns_add_beginning(struct columns *table, const json_t *object, const char *key);
+
 // Appends one cell with the members of an object, as KEY=VALUE. `tags` may be NULL.
 void columns_add_tags(struct columns *table, json_t *tags);
 

@@ -85,11 +85,30 @@ static void add_tally(struct columns *table, const json_t *tally, bool is_for_pe
     columns_add(table, state_of(tally));
 }
 
+// Adds when an outage, or a group of them, began and ended, and the length at `length_key`.
+static void add_times(struct columns *table, const json_t *outage, const char *length_key)
+{
+    columns_add_beginning(table, outage, "from");
+
+    if (has_flag(outage, "forgotten")) {
+        columns_add(table, "forgotten");
+    } else if (has_flag(outage, "dropped") || strcmp(rest_text(outage, "end"), "unknown") == 0) {
+        columns_add(table, "unknown");
+    } else {
+        columns_add(table, rest_text(outage, "until"));
+    }
+
+    // A script has the mark in the first column, and its other columns stay as they are.
+    const bool is_bound = has_flag(outage, "earlier") && !table->is_csv && isatty(STDOUT_FILENO);
+    char length[sizeof "at least " + sizeof(struct cell)];
+    snprintf(length, sizeof length, "%s%s", is_bound ? "at least " : "",
+             duration_cell(outage, length_key, !table->is_csv).text);
+    columns_add(table, length);
+}
+
 static void add_outage(struct columns *table, const json_t *outage, bool is_for_person)
 {
-    columns_add(table, rest_text(outage, "from"));
-    columns_add(table, has_flag(outage, "dropped") ? "unknown" : rest_text(outage, "until"));
-    columns_add(table, duration_cell(outage, "missing_s", is_for_person).text);
+    add_times(table, outage, "missing_s");
     columns_add(table, rest_text(outage, "reason"));
     columns_add(table, duration_cell(outage, "absent", is_for_person).text);
     columns_add(table, rest_text(outage, "cause"));
@@ -172,14 +191,9 @@ static void add_all_names(struct columns *table, const json_t *group)
     free(text);
 }
 
-static void add_group(struct columns *table, const json_t *group, bool is_for_person)
+static void add_group(struct columns *table, const json_t *group)
 {
-    const bool is_end_unknown = strcmp(rest_text(group, "end"), "unknown") == 0;
-    struct phrase from = {""};
-    add_words(&from, "%s%s", has_flag(group, "earlier") ? "before " : "", rest_text(group, "from"));
-    columns_add(table, from.text);
-    columns_add(table, is_end_unknown ? "unknown" : rest_text(group, "until"));
-    columns_add(table, duration_cell(group, "length_s", is_for_person).text);
+    add_times(table, group, "length_s");
     columns_add(table, describe_names(group).text);
     columns_add(table, describe_causes(group).text);
     if (table->is_csv) {
@@ -233,7 +247,7 @@ static void print_table(const struct args *args, const json_t *page, const json_
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         if (args->is_recent) {
-            add_group(&table, row, !args->is_csv);
+            add_group(&table, row);
         } else if (args->count == 0) {
             add_tally(&table, row, !args->is_csv);
         } else {

@@ -83,7 +83,7 @@ static void print_stations(const json_t *stations, bool is_csv)
         columns_add(&table, rest_text(station, "name"));
         columns_add(&table, rest_text(station, "state"));
         add_reason(&table, station);
-        columns_add(&table, rest_text(station, "since"));
+        columns_add_beginning(&table, station, "since");
         columns_add(&table, rest_text(station, "seen"));
         columns_add(&table, rest_text(station, "ip"));
         columns_add(&table, rest_text(station, "version"));

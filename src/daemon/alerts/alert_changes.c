@@ -14,7 +14,8 @@ enum { DESCRIBED_MAX = 5, UNKNOWN_LENGTH = -1 };
 struct account {
     int64_t seconds, longest; // the latter counts only if it is larger
     enum absence_cause cause;
-    bool is_mixed; // the causes differ
+    bool is_mixed;      // the causes differ
+    bool began_earlier; // an absence has no known beginning, so `seconds` is only a lower bound
 };
 
 struct sentence {
@@ -122,16 +123,21 @@ static struct account account_of(const struct sentence *sentence, const struct a
     account.seconds = (period->ended_ns - period->began_ns) / NS_PER_S;
     // No row has an expected name's first absence, and a member's row may lag.
     const struct absence *absence = view->entry != NULL ? &view->entry->row.absences[0] : NULL;
-    if (absence == NULL || absence->left_ms == 0 || absence->is_open) {
+    if (absence == NULL || absence->left_ms == 0) {
         return account;
     }
-    if (period->began_ns == name->periods[0].began_ns) {
-        account.cause = absence->cause;
-        // A past absence counts only the time in which the name was missing.
-        if (sentence->items == ALERT_ITEM_BACK || !period->follows_mute) {
-            account.seconds =
-                absence->missing_ms != 0 ? absence->missing_ms / MS_PER_S : UNKNOWN_LENGTH;
-        }
+    if (period->began_ns != name->periods[0].began_ns) {
+        return account;
+    }
+    account.cause = absence->cause;
+    // A past absence counts only the time in which the name was missing.
+    if (sentence->items != ALERT_ITEM_BACK && period->follows_mute) {
+        return account;
+    }
+    account.began_earlier = absence->began_earlier;
+    if (!absence->is_open) {
+        account.seconds =
+            absence->missing_ms != 0 ? absence->missing_ms / MS_PER_S : UNKNOWN_LENGTH;
     }
     return account;
 }
@@ -143,6 +149,9 @@ static void add_account(struct account *sum, struct account account)
         sum->seconds = account.seconds;
     }
     sum->longest = MAX(sum->longest, account.seconds);
+    if (account.began_earlier) {
+        sum->began_earlier = true;
+    }
     if (sum->cause == ABSENCE_UNKNOWN) {
         sum->cause = account.cause;
     } else if (account.cause != ABSENCE_UNKNOWN && account.cause != sum->cause) {
@@ -155,9 +164,11 @@ static void write_account(struct alert_text *item, unsigned items, struct accoun
     if (account.seconds != UNKNOWN_LENGTH) {
         const struct alert_word least = alert_duration(account.seconds);
         const struct alert_word most = alert_duration(MAX(account.seconds, account.longest));
-        alert_text_add(item, " %s %s", items == ALERT_ITEM_BACK ? "after" : "for", least.text);
-        // A site's devices differ a little anyway.
-        if (account.longest > account.seconds * 3 / 2 && strcmp(least.text, most.text) != 0) {
+        alert_text_add(item, " %s %s%s", items == ALERT_ITEM_BACK ? "after" : "for",
+                       account.began_earlier ? "at least " : "", least.text);
+        // A site's devices differ a little anyway, and a lower bound has no upper end.
+        const bool has_range = !account.began_earlier && account.longest > account.seconds * 3 / 2;
+        if (has_range && strcmp(least.text, most.text) != 0) {
             alert_text_add(item, " to %s", most.text);
         }
     }

@@ -122,6 +122,7 @@ static struct outage_subject subject_of(const struct name_view *view)
     return (struct outage_subject){.name = view->name,
                                    .reason = view->reason,
                                    .since_ms = view->since_ms,
+                                   .has_left_earlier = view->has_left_earlier,
                                    .details = view->details,
                                    .is_station = view->is_station,
                                    .is_muted = view->is_muted};

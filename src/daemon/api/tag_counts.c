@@ -4,11 +4,10 @@
 #include "base/os/clock.h"
 
 #include <jansson.h>
-#include <sys/param.h>
 
 // A tag with more values, such as a serial number, groups nothing.
 enum { KEYS_MAX = 16, VALUES_MAX = 500 };
-enum { TOTAL, MISSING, LATEST_MS, EXCUSED }; // the numbers of a value
+enum { TOTAL, MISSING, LATEST_MS, EARLIER, EXCUSED }; // the numbers of a value
 
 static json_int_t get(const json_t *numbers, size_t which)
 {
@@ -31,7 +30,7 @@ static json_t *numbers_of(json_t *counts, const char *key, const char *value)
         return NULL;
     }
     if (json_object_get(values, value) == NULL) {
-        json_object_set_new(values, value, json_pack("[iiii]", 0, 0, 0, 0));
+        json_object_set_new(values, value, json_pack("[iiiii]", 0, 0, 0, 0, 0));
     }
     return json_object_get(values, value);
 }
@@ -50,7 +49,10 @@ void tag_counts_add(json_t *counts, const struct name_view *view, json_t *tags)
         set(numbers, EXCUSED, get(numbers, EXCUSED) + view->is_excused);
         if (view->is_missing) {
             set(numbers, MISSING, get(numbers, MISSING) + 1);
-            set(numbers, LATEST_MS, MAX(get(numbers, LATEST_MS), view->since_ms));
+        }
+        if (view->is_missing && view->since_ms >= get(numbers, LATEST_MS)) {
+            set(numbers, LATEST_MS, view->since_ms);
+            set(numbers, EARLIER, view->has_left_earlier);
         }
     }
 }
@@ -72,6 +74,9 @@ json_t *tag_counts_json(json_t *counts)
             if (get(numbers, MISSING) > 0) {
                 json_object_set_new(row, "since",
                                     json_string(utc_text(get(numbers, LATEST_MS)).text));
+            }
+            if (get(numbers, EARLIER) != 0) {
+                json_object_set_new(row, "earlier", json_true());
             }
             if (get(numbers, EXCUSED) > 0) {
                 json_object_set_new(row, "muted", json_integer(get(numbers, EXCUSED)));

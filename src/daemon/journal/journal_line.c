@@ -13,7 +13,7 @@
 #include <sys/param.h>
 
 enum { CHANGE_STATION = 1, CHANGE_INITIAL = 2, CHANGE_RECORDED = 4 };
-enum { ABSENCE_LAST = 4, ABSENCE_OPEN = 8 }; // beside the first two of those
+enum { ABSENCE_LAST = 4, ABSENCE_OPEN = 8, ABSENCE_EARLIER = 16 }; // beside the first two of those
 
 static const char *const beginnings[JOURNAL_UNREADABLE] = {
     [JOURNAL_JOIN] = "[\"join\",",       [JOURNAL_LEAVE] = "[\"leave\",",
@@ -253,6 +253,7 @@ bool journal_parse_absence(struct journal_text line, struct journal_absence *rec
     absence->reason = (enum name_reason)reason;
     absence->cause = (enum absence_cause)absence_cause_parse(cause);
     absence->is_open = (flags & ABSENCE_OPEN) != 0;
+    absence->began_earlier = (flags & ABSENCE_EARLIER) != 0;
     record->is_station = (flags & CHANGE_STATION) != 0;
     record->is_initial = (flags & CHANGE_INITIAL) != 0;
     record->is_last = (flags & ABSENCE_LAST) != 0 || absence->is_open;
@@ -349,7 +350,8 @@ void journal_write_absence(struct journal_line *line, const struct journal_absen
     const struct absence *absence = &record->absence;
     char *name = quote(record->name);
     const int flags = record->is_station * CHANGE_STATION + record->is_initial * CHANGE_INITIAL +
-                      record->is_last * ABSENCE_LAST + absence->is_open * ABSENCE_OPEN;
+                      record->is_last * ABSENCE_LAST + absence->is_open * ABSENCE_OPEN +
+                      absence->began_earlier * ABSENCE_EARLIER;
     line->len = 0;
     if (name != NULL) {
         write_line(line, JOURNAL_ABSENCE,

@@ -53,10 +53,11 @@ struct link {
 };
 
 struct group {
-    const char *trait; // or NULL
-    uint32_t holders;  // of the trait
-    uint32_t count;    // of items
-    bool repeats;      // all are outages of one name
+    const char *trait;  // or NULL
+    uint32_t holders;   // of the trait
+    uint32_t count;     // of items
+    bool repeats;       // all are outages of one name
+    bool began_earlier; // only for a group by time: no outage has a known beginning
     int64_t last_leave_ms, first_end_ms, last_end_ms;
     // Set at the end:
     struct item **items; // the first to begin comes first
@@ -101,13 +102,20 @@ static struct name *name_of(const struct outage_groups *g, uint32_t number)
     return &ITEMS(g->names, name)[number];
 }
 
-// For comparisons, all unknown ends are one time after every return, and all open ones a later one.
+// For comparisons, each kind of end other than a return is one time, long after every return.
 static int64_t end_of(const struct outage *outage)
 {
-    if (outage->end == OUTAGE_RETURNED) {
-        return outage->until_ms;
+    switch (outage->end) {
+    case OUTAGE_RETURNED:
+        break;
+    case OUTAGE_FORGOTTEN:
+        return INT64_MAX / 8;
+    case OUTAGE_END_UNKNOWN:
+        return INT64_MAX / 4;
+    case OUTAGE_LASTS:
+        return INT64_MAX / 2;
     }
-    return outage->end == OUTAGE_LASTS ? INT64_MAX / 2 : INT64_MAX / 4;
+    return outage->until_ms;
 }
 
 // --- Input ---------------------------------------------------------------------------------------
@@ -133,7 +141,7 @@ void outage_groups_add(struct outage_groups *g, const struct outage *outage)
                               .tags = outage->tags});
     if (outage->end == OUTAGE_RETURNED) {
         outage_groups_add_arrival(g, outage->name, outage->until_ms);
-    } else if (outage->end == OUTAGE_END_UNKNOWN) {
+    } else if (outage_lacks_end(outage)) {
         add_step(g, (struct step){.time_ms = outage->until_ms, .name = outage->name});
     }
 }
@@ -297,6 +305,10 @@ static bool fits(const struct group *group, const struct outage *outage)
     if (group->trait != NULL || outage->from_ms - group->last_leave_ms > TOGETHER_MS) {
         return false;
     }
+    // A name that was dead at the first start has not failed with one whose time is known.
+    if (outage->began_earlier != group->began_earlier) {
+        return false;
+    }
     // All were missing at one time, or a busy fleet's whole week would be one group.
     if (outage->from_ms >= group->first_end_ms) {
         return false;
@@ -317,7 +329,8 @@ static void group_by_time(struct outage_groups *g, struct item *item)
         }
     }
     if (item->group == 0) {
-        const struct group empty = {.first_end_ms = end_of(outage)};
+        const struct group empty = {.began_earlier = outage->began_earlier,
+                                    .first_end_ms = end_of(outage)};
         item->group = append(g, &g->groups, &empty, sizeof empty);
     }
     if (item->group != 0) {
@@ -495,8 +508,10 @@ static void count_word(json_t *counts, const char *word)
 
 static json_t *group_json(const struct outage_groups *g, const struct group *group)
 {
-    static const char *const ends[] = {
-        [OUTAGE_RETURNED] = "returned", [OUTAGE_END_UNKNOWN] = "unknown", [OUTAGE_LASTS] = "lasts"};
+    static const char *const ends[] = {[OUTAGE_RETURNED] = "returned",
+                                       [OUTAGE_END_UNKNOWN] = "unknown",
+                                       [OUTAGE_FORGOTTEN] = "unknown",
+                                       [OUTAGE_LASTS] = "lasts"};
     const struct outage *first = &group->items[0]->outage;
     const enum outage_end end = group->last_to_end->end;
     const struct utc_text from = utc_text(first->from_ms), until = utc_text(group->until_ms);
@@ -512,12 +527,13 @@ static json_t *group_json(const struct outage_groups *g, const struct group *gro
         missing += outage->end == OUTAGE_LASTS;
     }
     json_object_set_new(shared, "total", json_integer(group->holders));
-    return json_pack(
-        "{s:s, s:b, s:s?, s:s, s:f, s:i, s:i, s:i, s:i, s:o, s:o?, s:o, s:o}", "from", from.text,
-        "earlier", first->began_earlier, "until", end == OUTAGE_RETURNED ? until.text : NULL, "end",
-        ends[end], "length_s", (double)length_ms / (double)MS_PER_S, "count", (int)group->count,
-        "total", (int)count_names(group), "missing", missing, "muted", count_muted(g, group),
-        "names", names_json(g, group), "shared", shared, "causes", causes, "reasons", reasons);
+    return json_pack("{s:s, s:b, s:s?, s:s, s:f, s:i, s:i, s:i, s:i, s:o, s:o?, s:o, s:o, s:o*}",
+                     "from", from.text, "earlier", first->began_earlier, "until",
+                     end == OUTAGE_RETURNED ? until.text : NULL, "end", ends[end], "length_s",
+                     (double)length_ms / (double)MS_PER_S, "count", (int)group->count, "total",
+                     (int)count_names(group), "missing", missing, "muted", count_muted(g, group),
+                     "names", names_json(g, group), "shared", shared, "causes", causes, "reasons",
+                     reasons, "forgotten", end == OUTAGE_FORGOTTEN ? json_true() : NULL);
 }
 
 static int compare_newest_first(const void *left, const void *right)

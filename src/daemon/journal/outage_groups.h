@@ -6,7 +6,7 @@
 
 #include "presence/register.h"
 
-enum outage_end { OUTAGE_RETURNED, OUTAGE_END_UNKNOWN, OUTAGE_LASTS };
+enum outage_end { OUTAGE_RETURNED, OUTAGE_END_UNKNOWN, OUTAGE_FORGOTTEN, OUTAGE_LASTS };
 
 // Texts are borrowed until the groups are freed. Tags are a compact JSON object, or NULL.
 struct outage {
@@ -20,6 +20,12 @@ struct outage {
     const char *reason; // NULL: unknown
     const char *tags;   // NULL: the name's
 };
+
+// Whether the outage is over, but without a known return.
+static inline bool outage_lacks_end(const struct outage *outage)
+{
+    return outage->end == OUTAGE_END_UNKNOWN || outage->end == OUTAGE_FORGOTTEN;
+}
 
 struct outage_groups;
 

@@ -54,6 +54,7 @@ struct tally {
     const char *tags;   // of its last line that had some; only for the groups
     const char *reason; // the subject's present state
     int64_t since_ms;
+    bool has_left_earlier;
     enum phase phase;
     int64_t phase_ms;    // how long the agent had heard the source when that began
     uint32_t open, last; // items
@@ -346,7 +347,7 @@ static void add_change(struct outages *o, struct tally *tally, const struct jour
         // A station that has become a member, or the reverse, is then removed from its old table.
         const bool is_new = tally->is_dropped && tally->phase == PHASE_UNREAD;
         if (change->is_station == tally->is_station || is_new) {
-            end_outage(o, tally, OUTAGE_END_UNKNOWN, o->now_ms);
+            end_outage(o, tally, OUTAGE_FORGOTTEN, o->now_ms);
             set_phase(o, tally, PHASE_UNKNOWN, 0);
         }
         return;
@@ -400,7 +401,7 @@ static void copy_absence(struct item *item, const struct absence *absence)
     struct outage *outage = &item->outage;
     item->is_recorded = true;
     outage->from_ms = absence->left_ms;
-    outage->began_earlier = false;
+    outage->began_earlier = absence->began_earlier;
     outage->reason = name_reason_text(absence->reason);
     if (absence->is_open) {
         outage->end = OUTAGE_LASTS;
@@ -656,17 +657,25 @@ static json_t *ranking_json(struct outages *o, size_t *total)
     return json_pack("{s:I, s:o}", "total", known, "names", names);
 }
 
+// Returns NULL for false, so that the field is left out.
+static json_t *flag_json(bool is_set)
+{
+    return is_set ? json_true() : NULL;
+}
+
 static json_t *outage_json(const struct item *item)
 {
     const struct outage *outage = &item->outage;
     const char *cause = absence_cause_text(outage->cause);
     return json_pack(
-        "{s:o, s:o, s:f, s:f, s:s?, s:o*, s:s*, s:o*}", "from", time_json(outage->from_ms), "until",
+        "{s:o, s:o, s:f, s:f, s:s?, s:o*, s:s*, s:o*, s:o*, s:o*}", "from",
+        time_json(outage->from_ms), "until",
         outage->end == OUTAGE_LASTS ? json_null() : time_json(outage->until_ms), "length_s",
         to_seconds(outage->length_ms), "missing_s", to_seconds(item->heard_ms), "reason",
         outage->reason, "absent", item->absent_s != 0 ? json_integer(item->absent_s) : NULL,
-        "cause", cause[0] != '\0' ? cause : NULL, "dropped",
-        outage->end == OUTAGE_END_UNKNOWN ? json_true() : NULL);
+        "cause", cause[0] != '\0' ? cause : NULL, "dropped", flag_json(outage_lacks_end(outage)),
+        "forgotten", flag_json(outage->end == OUTAGE_FORGOTTEN), "earlier",
+        flag_json(outage->began_earlier));
 }
 
 static void add_unknown(struct outages *o, json_t *list, int64_t from_ms, int64_t until_ms)
@@ -790,6 +799,9 @@ static void end_tally(struct outages *o, struct tally *tally)
 {
     if (tally->phase == PHASE_UNREAD && tally->reason != NULL) {
         presume_missing(o, tally, tally->since_ms, tally->reason);
+        if (tally->open != 0 && tally->has_left_earlier) {
+            item_at(o, tally->open)->outage.began_earlier = true;
+        }
     } else if (tally->phase == PHASE_UNREAD) {
         presume_there(o, tally, false);
     }
@@ -819,7 +831,7 @@ static void measure_outage(const struct outages *o, struct item *item)
         outage->length_ms = item->heard_ms;
     }
     // An unknown end is dated by this agent's last loss of hearing, which may precede the leave.
-    if (outage->end == OUTAGE_END_UNKNOWN) {
+    if (outage_lacks_end(outage)) {
         outage->length_ms = MAX(outage->length_ms, item->heard_ms);
     }
 }
@@ -828,7 +840,7 @@ static void add_to_groups(struct outages *o, const struct item *item)
 {
     struct outage outage = item->outage;
     // The groups are selected and measured by their ends. `heard_ms` counts only within the period.
-    if (outage.end == OUTAGE_END_UNKNOWN && item->heard_ms > 0) {
+    if (outage_lacks_end(&outage) && item->heard_ms > 0) {
         const int64_t heard_until_ms = MAX(outage.from_ms, o->query.from_ms) + item->heard_ms;
         outage.until_ms = MAX(outage.until_ms, heard_until_ms);
     }
@@ -902,7 +914,8 @@ void outages_add_subject(struct outages *o, const struct outage_subject *subject
                           .is_station = subject->is_station,
                           .is_muted = subject->is_muted,
                           .reason = subject->reason,
-                          .since_ms = subject->since_ms};
+                          .since_ms = subject->since_ms,
+                          .has_left_earlier = subject->has_left_earlier};
     if (o->groups != NULL && subject->details != NULL) {
         const size_t at = buffer_len(&o->details);
         if (buffer_add(&o->details, subject->details, strlen(subject->details) + 1)) {

@@ -11,7 +11,8 @@ struct outage_subject {
     const char *name;
     const char *reason; // static; NULL: the name is there
     int64_t since_ms;
-    const char *details; // compact JSON, which is copied; or NULL
+    bool has_left_earlier; // than `since_ms`, at an unknown time
+    const char *details;   // compact JSON, which is copied; or NULL
     bool is_station;
     bool is_muted;
     bool may_end;    // a program, whose graceful ends are no outages

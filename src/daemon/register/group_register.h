@@ -217,7 +217,8 @@ struct register_news {
     const struct change *change;
     uint64_t id; // of the event on the topic; 0: not known
     bool is_station, is_initial;
-    struct json_t *more; // further fields of the event, which register_record() takes; or NULL
+    bool has_left_earlier; // the event gets `earlier`
+    struct json_t *more;   // further fields of the event, which register_record() takes; or NULL
 };
 
 // Passes a join or leave to the journal, and to this agent's readers.
@@ -236,7 +237,8 @@ struct register_topic register_topic(const struct group_register *self, const ch
 // The event points into `change`.
 struct actor_event register_event(const struct group_register *self, const struct change *change);
 
-// Returns a new object with the `absent` and `cause` of a station's event, if it has them.
+// Returns a new object with the `absent`, `cause` and `earlier` of a station's event, if it has
+// them.
 struct json_t *register_absence_json(const struct register_row *row);
 
 // Publishes on the event topic. `station` is NULL for a member. Returns false if the connection has
@@ -244,7 +246,7 @@ struct json_t *register_absence_json(const struct register_row *row);
 bool register_publish(struct group_register *self, const struct actor_event *event, uint64_t id,
                       const struct register_row *station);
 
-// Returns `state`, `since`, `seen`, `reason` and `until`, as on the state topic.
+// Returns `state`, `since`, `seen`, `earlier`, `reason` and `until`, as on the state topic.
 struct json_t *register_describe(const struct register_entry *entry);
 
 // Like write_state() of struct register_ops.

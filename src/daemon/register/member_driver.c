@@ -70,10 +70,13 @@ static void list_members(const struct group_register *self)
 static void emit(void *context, const struct change *change)
 {
     struct group_register *self = context;
+    const struct register_entry *entry = register_find(&self->members.names, change->member);
+    const struct register_news news = {.change = change,
+                                       .is_initial = change->is_join && self->is_initial,
+                                       .has_left_earlier =
+                                           !change->is_join && member_has_left_earlier(entry)};
     self->revision++;
-    register_record(self, register_find(&self->members.names, change->member),
-                    &(struct register_news){.change = change,
-                                            .is_initial = change->is_join && self->is_initial});
+    register_record(self, entry, &news);
 }
 
 static void request_ack(void *context)

@@ -85,6 +85,7 @@ static bool view_member(const struct agent_group *group, const struct register_e
     if (observed->state == NAME_OFFLINE) {
         enum name_reason reason = row->state == NAME_OFFLINE ? row->reason : observed->reason;
         view->reason = name_reason_text(reason);
+        view->has_left_earlier = row_has_left_earlier(row);
         view->is_missing = is_missed_member(group, entry, reason);
     }
     view_mute(group, entry->key, view);
@@ -105,6 +106,7 @@ static bool view_station(const struct agent_group *group, const struct register_
                                .entry = entry};
     if (view->state == NAME_OFFLINE) {
         view->reason = name_reason_text(entry->row.reason);
+        view->has_left_earlier = row_has_left_earlier(&entry->row);
         view->is_missing = true;
     }
     view_mute(group, entry->key, view);

@@ -92,6 +92,9 @@ static void write_more(const struct register_entry *entry, const struct register
                        char text[JOURNAL_MORE_BYTES])
 {
     json_t *more = news->more != NULL ? news->more : json_object();
+    if (news->has_left_earlier) {
+        json_object_set_new(more, "earlier", json_true());
+    }
     if (news->is_station && entry->details != NULL) {
         json_t *details = json_loads(entry->details, 0, NULL);
         json_object_set(more, "tags", json_object_get(details, "tags"));
@@ -138,7 +141,9 @@ void register_state_change(const struct name_view *view, struct journal_change *
         change->reason = (enum name_reason)name_reason_parse(view->reason);
     }
     memcpy(change->name, view->entry->name, sizeof change->name);
-    write_more(view->entry, &(struct register_news){.is_station = view->is_station}, change->more);
+    const struct register_news news = {.is_station = view->is_station,
+                                       .has_left_earlier = view->has_left_earlier};
+    write_more(view->entry, &news, change->more);
 }
 
 // --- Life cycle ----------------------------------------------------------------------------------

@@ -43,19 +43,39 @@ json_t *register_absence_json(const struct register_row *row)
     if (row->cause != ABSENCE_UNKNOWN) {
         json_object_set_new(object, "cause", json_string(absence_cause_text(row->cause)));
     }
+    if (row_has_left_earlier(row)) {
+        json_object_set_new(object, "earlier", json_true());
+    }
     return object;
 }
 
+// Returns the keys that an event on the topic has about its name's absence.
+static json_t *absence_keys(const struct group_register *self, const struct actor_event *event,
+                            const struct register_row *station)
+{
+    if (station != NULL) {
+        return register_absence_json(station);
+    }
+    if (event->type != ACTOR_EVENT_LEAVE) {
+        return json_object();
+    }
+
+    const struct register_entry *member = register_find(&self->members.names, event->member);
+    if (member == NULL || !member_has_left_earlier(member)) {
+        return json_object();
+    }
+    return json_pack("{s:b}", "earlier", true);
+}
+
 // Writes the event with further keys. Returns false if it is too long.
-static bool encode(const struct actor_event *event, uint64_t id, const struct register_row *station,
+static bool encode(const struct group_register *self, const struct actor_event *event, uint64_t id,
+                   const struct register_row *station,
                    char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES])
 {
     char absence[EXTRA_BYTES / 2] = "";
-    if (station != NULL && station->absent_s != 0) {
-        json_t *keys = register_absence_json(station);
-        json_dumpb(keys, absence, sizeof absence - 1, JSON_EMBED);
-        json_decref(keys);
-    }
+    json_t *keys = absence_keys(self, event, station);
+    json_dumpb(keys, absence, sizeof absence - 1, JSON_EMBED);
+    json_decref(keys);
     int len = actor_event_json(event, json, ACTOR_EVENT_JSON_MAX);
     if (len > 0) {
         snprintf(json + len - 1, EXTRA_BYTES, "%s, \"id\": \"%016" PRIx64 "\"%s%s}",
@@ -70,7 +90,7 @@ bool register_publish(struct group_register *self, const struct actor_event *eve
 {
     const struct register_topic topic = register_topic(self, "event", NULL);
     char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES];
-    if (!encode(event, id, station, json)) {
+    if (!encode(self, event, id, station, json)) {
         return false;
     }
     if (station != NULL) {
@@ -89,6 +109,9 @@ json_t *register_describe(const struct register_entry *entry)
     json_t *seen = seen_ms != 0 ? json_string(utc_text(seen_ms).text) : json_null();
     json_t *object = json_pack("{s:s, s:s, s:o}", "state", name_state_text(row->state), "since",
                                utc_text(row->since_ms).text, "seen", seen);
+    if (row_has_left_earlier(row)) {
+        json_object_set_new(object, "earlier", json_true());
+    }
     if (row->state == NAME_OFFLINE) {
         json_object_set_new(object, "reason", json_string(name_reason_text(row->reason)));
     } else if (row->state == NAME_ASLEEP && row->for_s != 0) {

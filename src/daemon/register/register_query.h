@@ -14,6 +14,7 @@ struct name_view {
     int64_t since_ms;
     const char *details;   // compact JSON with some of `ip`, `version` and `tags`, or NULL
     enum name_state state; // online, asleep or offline
+    bool has_left_earlier; // the name has been offline since an unknown time before `since_ms`
     bool is_station;
     bool may_end; // a program that is not expected, so its graceful end is no outage
     // Offline, and not merely a program that has ended: one that is expected or has failed is

@@ -91,7 +91,8 @@ static void report_change(void *context, const char *name, const struct followed
                                             (enum actor_name_state)(state->state - NAME_ONLINE),
                                         .reason = state->reason,
                                         .since_ms = state->since_ms,
-                                        .is_station = state->is_station};
+                                        .is_station = state->is_station,
+                                        .is_earlier = state->is_earlier};
     if (self->callbacks.change != NULL && !self->is_ending) {
         self->callbacks.change(self->callbacks.context, &change);
     }

@@ -40,6 +40,7 @@ bool follow_parse_state(const void *payload, size_t len, struct followed_state *
         state->is_station = json_is_true(json_object_get(object, "station"));
     }
     if (word == NAME_OFFLINE) {
+        state->is_earlier = json_is_true(json_object_get(object, "earlier"));
         const char *reason = get_text(object, "reason");
         snprintf(state->reason, sizeof state->reason, "%.*s",
                  (int)strspn(reason, "abcdefghijklmnopqrstuvwxyz-"), reason);

@@ -30,6 +30,15 @@ static bool may_have_missed_return(const struct member_register *m,
     return entry->member.changed_ns < m->settled_ns;
 }
 
+bool member_has_left_earlier(const struct register_entry *entry)
+{
+    // Rule R17: only a presence record shows that the member has ever been there.
+    if (entry->row.state == NAME_UNKNOWN) {
+        return !entry->member.has_joined;
+    }
+    return row_has_left_earlier(&entry->row);
+}
+
 void member_absence_note(const struct member_register *m, struct register_entry *entry)
 {
     const int64_t changed_ns = entry->member.changed_ns;
@@ -41,10 +50,54 @@ void member_absence_note(const struct member_register *m, struct register_entry 
     const struct register_time at = {changed_ns, m->facts.now.ms - age_ms};
     if (!is_change_a_join(entry)) {
         absence_begin(entry, entry->member.reason, at);
+        if (member_has_left_earlier(entry)) {
+            entry->row.absences[0].began_earlier = true;
+        }
     } else if (may_have_missed_return(m, entry)) {
         entry->row.absences[0].is_open = false; // the absence ends without a time or length
     } else {
         absence_end(entry, at);
+    }
+}
+
+static bool lacks_return(const struct absence *absence)
+{
+    return absence->left_ms != 0 && !absence->is_open && absence->joined_ms == 0;
+}
+
+bool member_absence_date_join(const struct member_register *m, struct register_entry *entry)
+{
+    const struct register_time now = m->facts.now;
+    if (!name_is_joined(entry->row.state) || !lacks_return(&entry->row.absences[0])) {
+        return false;
+    }
+    // Rule R18: this agent may have missed the return too.
+    if (now.ns < m->settled_ns) {
+        return false;
+    }
+    // The other agent has observed the join long ago, so this one has been cut off from the member.
+    const int64_t window_ms = REGISTER_STALL_GAPS * m->facts.gap_ns / NS_PER_MS;
+    if (time_distance(now.ms, entry->row.since_ms) > window_ms) {
+        return false;
+    }
+
+    entry->row.absences[0].is_open = true;
+    absence_end(entry, now);
+    return true;
+}
+
+// Rule R18: the join in `row` replaces this agent's queued one, whose time its author may lack.
+static void date_by_queued_join(const struct member_register *m, const struct register_entry *entry,
+                                struct register_row *row)
+{
+    if (!is_change_a_join(entry) || !lacks_return(&row->absences[0])) {
+        return;
+    }
+
+    struct register_entry joined = *entry;
+    member_absence_note(m, &joined);
+    if (joined.row.absences[0].joined_ms != 0 && absences_end_alike(&joined.row, row)) {
+        row->absences[0] = joined.row.absences[0];
     }
 }
 
@@ -102,6 +155,7 @@ void member_absence_merge(const struct member_register *m, const struct register
     } else if (!rejects_absences(m, entry, other)) {
         absences_merge(row, other, false);
     }
+    date_by_queued_join(m, entry, row);
 
     // Rule T1: the merge of the states may have corrected the reason of the leave.
     if (row->state == NAME_OFFLINE && row->absences[0].is_open) {

@@ -55,6 +55,10 @@ int64_t agents_response_ns(const struct member_register *m);
 // Begins or ends an absence in the entry's row for its queued change, if there is one.
 void member_absence_note(const struct member_register *m, struct register_entry *entry);
 
+// Gives the row's last absence the time of the join that this agent observes now, if another agent
+// has just ended it without one. Returns whether the row has changed.
+bool member_absence_date_join(const struct member_register *m, struct register_entry *entry);
+
 // Sets the absences of `row`, which has the merged state of the entry's row and `other`.
 void member_absence_merge(const struct member_register *m, const struct register_entry *entry,
                           const struct register_row *other, struct register_row *row);

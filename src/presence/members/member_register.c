@@ -173,6 +173,10 @@ static void on_join(struct member_register *m, const struct member_input *in)
     if (!entry->member.has_emitted_join) {
         emit(m, entry);
         queue_change(m, entry);
+        if (member_absence_date_join(m, entry)) {
+            register_touch(&m->names, entry);
+            rows_share(m, entry, agents_response_ns(m));
+        }
     } else if (!rows_will_agree(m, entry)) {
         // Rule T5: another agent has made the leave that was only pending here.
         queue_change(m, entry);

@@ -187,6 +187,9 @@ void member_register_set_actord(struct member_register *m, struct register_entry
 void member_register_set_retry(struct member_register *m, struct register_entry *entry,
                                int64_t retry_s);
 
+// Rule R17: whether a member that leaves, or has left, was gone before the agents learned of it.
+bool member_has_left_earlier(const struct register_entry *entry);
+
 // Holds back the state topics that may be outdated (rule R6). Call it before writing any.
 void member_register_hold_states(struct member_register *m);
 

@@ -45,6 +45,7 @@ enum {
     IS_CLAIM_FRESH = 64,
     HAS_ABSENCE = 128, // the row has its last absence; the next bit stands for the one before
     HAS_RETRY = HAS_ABSENCE << ROW_ABSENCES,
+    BEGAN_EARLIER = HAS_RETRY << 1, // a bit for each absence, like HAS_ABSENCE
 };
 
 // The limit leaves room for the later times of the rows that will replace this one.
@@ -102,6 +103,9 @@ static void add_absences(const struct register_row *row, uint64_t numbers[NUMBER
         const struct absence *absence = &row->absences[i];
         uint64_t *parts = &numbers[ABSENCES + i * ABSENCE_NUMBERS];
         numbers[FLAGS] |= (uint64_t)HAS_ABSENCE << i;
+        if (absence->began_earlier) {
+            numbers[FLAGS] |= (uint64_t)BEGAN_EARLIER << i;
+        }
         parts[ABSENCE_KIND] = 2 * (uint64_t)absence->reason + absence->is_open;
         parts[ABSENCE_LEFT_MS] = (uint64_t)absence->left_ms;
         parts[ABSENCE_JOINED_MS] = (uint64_t)absence->joined_ms;
@@ -128,6 +132,7 @@ static void take_absences(const uint64_t numbers[NUMBERS], struct register_row *
                                             .missing_ms = (int64_t)parts[ABSENCE_MISSING_MS],
                                             .reason = (enum name_reason)(parts[ABSENCE_KIND] / 2),
                                             .is_open = i == 0 && parts[ABSENCE_KIND] % 2 != 0};
+        row->absences[i].began_earlier = (numbers[FLAGS] & (uint64_t)BEGAN_EARLIER << i) != 0;
     }
 }
 

@@ -74,6 +74,10 @@ void station_absence_begin(struct register_entry *entry, struct register_time no
         return;
     }
     absence_begin(entry, observed->reason, now);
+    // Rule R17: only a retained message shows that the name has ever been there.
+    if (entry->row.state == NAME_UNKNOWN && observed->seen_ms == 0 && observed->began_ns == 0) {
+        absence->began_earlier = true;
+    }
     if (observed->began_ns != 0 && lead_ms <= UINT32_MAX) {
         absence->lead_ms = (uint32_t)MAX(lead_ms, 1);
         absence->follows_report = observed->reason != NAME_LOST || observed->follows_report;

@@ -127,6 +127,10 @@ static bool update_absence(const struct station_publisher *p, struct register_en
         entry->observed.returned_ns = 0;
         return was_open;
     }
+    // Rule R9: a name that is removed while it is online gets a leave, but has not failed.
+    if (entry->observed.state == NAME_FORGOTTEN) {
+        return false;
+    }
     if (entry->station.is_relisted) {
         entry->row.absences[0].is_open = false; // the device has outlived its removal
         station_absence_begin(entry, p->stations->now);

@@ -97,6 +97,8 @@ static struct truth *find_truth(int name, int64_t left_ms)
 static void judge_beginning(int name, const struct absence *absence, int64_t left_ns)
 {
     const int64_t report_ns = last_sign_ns(name, left_ns - NOTICING_NS, false);
+    require(!absence->began_earlier || absence->lead_ms == 0, name,
+            "has a known beginning that is marked as earlier");
     if (absence->lead_ms == 0) {
         const bool was_heard = referee_is_calm() && report_ns > fault_ns;
         require(!was_heard || absence->reason == NAME_LEFT, name,
@@ -231,6 +233,8 @@ static void compare(int name, const struct absence *one, const struct absence *o
     }
     require(llabs(one_ns - other_ns) <= NOTICING_NS, name,
             "has another last absence on each agent");
+    require(one->left_ms != other->left_ms || one->began_earlier == other->began_earlier, name,
+            "has left earlier on only one agent");
     require((one->joined_ms == 0) == (other->joined_ms == 0) || loss_ns != 0, name,
             "has an end that only one agent knows");
 }

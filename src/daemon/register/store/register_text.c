@@ -26,7 +26,7 @@ static bool is_within(json_int_t number, json_int_t max)
 // unknown value, so that later releases can add both.
 struct extras {
     size_t len;
-    char text[720]; // each key follows a comma
+    char text[768]; // each key follows a comma
 };
 
 static void add_number(struct extras *extras, const char *key, int64_t number, int64_t otherwise)
@@ -198,6 +198,31 @@ static bool get_absence(json_t *array, struct absence *absence)
     return true;
 }
 
+// The key `earlier` has a bit for each absence.
+static void add_absences(struct extras *extras, const struct register_row *row)
+{
+    int earlier = 0;
+    for (int i = 0; i < ROW_ABSENCES; i++) {
+        add_absence(extras, absence_keys[i], &row->absences[i]);
+        if (row->absences[i].began_earlier) {
+            earlier |= 1 << i;
+        }
+    }
+    add_number(extras, "earlier", earlier, 0);
+}
+
+static void get_absences(const json_t *extras, struct register_row *row)
+{
+    const int64_t earlier = get_number(extras, "earlier", (1 << ROW_ABSENCES) - 1, 0);
+    for (int i = 0; i < ROW_ABSENCES; i++) {
+        if (!get_absence(json_object_get(extras, absence_keys[i]), &row->absences[i])) {
+            break;
+        }
+        row->absences[i].began_earlier = (earlier & 1 << i) != 0;
+    }
+    row->absences[1].is_open = false;
+}
+
 // --- Rows ----------------------------------------------------------------------------------------
 
 size_t register_write_row(const struct register_entry *entry, const struct shared_timeout *timeout,
@@ -220,9 +245,7 @@ size_t register_write_row(const struct register_entry *entry, const struct share
     add_number(&extras, "traits", row->traits, 0);
     add_number(&extras, "retry", row->retry_s, 0);
     add_topic(&extras, &row->topic);
-    for (int i = 0; i < ROW_ABSENCES; i++) {
-        add_absence(&extras, absence_keys[i], &row->absences[i]);
-    }
+    add_absences(&extras, row);
     if (timeout != NULL) {
         add_timeout(&extras, row, timeout);
     }
@@ -284,12 +307,7 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
     if ((flags & ROW_AGENT) != 0) {
         parsed->row.traits |= TRAIT_TOPIC;
     }
-    for (int i = 0; i < ROW_ABSENCES; i++) {
-        if (!get_absence(json_object_get(extras, absence_keys[i]), &parsed->row.absences[i])) {
-            break;
-        }
-    }
-    parsed->row.absences[1].is_open = false;
+    get_absences(extras, &parsed->row);
     parsed->timeout = get_timeout(extras, &parsed->row);
     return register_parse_details(details, parsed->details) == NULL;
 }
@@ -364,6 +382,12 @@ bool register_parse_state(const void *payload, size_t len, struct register_row *
     const int64_t sleep_s = (get_time(object, "until") - state->seen_ms) / MS_PER_S;
     state->for_s = (uint32_t)get_number(object, "for", STATION_FOR_MAX_S,
                                         MIN(MAX(sleep_s, 0), STATION_FOR_MAX_S));
+    if (state->state == NAME_OFFLINE && json_is_true(json_object_get(object, "earlier"))) {
+        state->absences[0] = (struct absence){.left_ms = MAX(state->since_ms, 1),
+                                              .reason = state->reason,
+                                              .is_open = true,
+                                              .began_earlier = true};
+    }
     // The tags may be a watch's, which must be able to remove them.
     json_t *tags =
         json_pack("{s:O, s:b}", "tags", json_object_get(object, "tags"), "watch_tags", true);
