@@ -7,6 +7,7 @@
 #include "daemon/agent/maintenance.h"
 #include "daemon/base/log.h"
 #include "daemon/modules/modules.h"
+#include "lib/private/agent_calls.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -182,6 +183,19 @@ enum status groups_join(struct agent *agent, const struct group_settings *settin
         return error == ACTOR_EINVAL ? STATUS_USAGE : STATUS_ERROR;
     }
     return STATUS_OK;
+}
+
+// A host has one presence record for all groups, and a longer time would hide its death in some.
+void groups_state_away(const struct agent *agent)
+{
+    const struct settings *settings = agent->settings;
+    int64_t away_ns = 0;
+    for (int i = 0; i < settings->group_count; i++) {
+        if (i == 0 || settings->groups[i].away_ns < away_ns) {
+            away_ns = settings->groups[i].away_ns;
+        }
+    }
+    link_set_away(agent->link, away_ns);
 }
 
 void groups_announce_leave(struct agent_group *group)

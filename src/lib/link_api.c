@@ -3,6 +3,7 @@
 #include "asyncactor/client.h"
 #include "lib/group/group.h"
 #include "lib/link/link.h"
+#include "lib/private/agent_calls.h"
 #include "transports/plain.h"
 
 #include <errno.h>
@@ -39,11 +40,29 @@ int actor_link_set_tags(struct actor_link *link, const struct actor_link_config 
     return ACTOR_OK;
 }
 
+void link_set_away(struct actor_link *link, int64_t away_ns)
+{
+    if (link == NULL) {
+        return;
+    }
+    LINK_LOCK_SCOPE(link);
+    link->peers.away_s = (away_ns + NS_PER_S - 1) / NS_PER_S;
+    if (link_is_open(link)) {
+        announce_soon(link);
+    }
+}
+
 // --- Getters and publishing --------------------------------------------------------------------
 
 const char *actor_link_name(const struct actor_link *link)
 {
     return link != NULL ? link->config.name : "";
+}
+
+bool link_has_record(struct actor_link *link, const char *node)
+{
+    LINK_LOCK_SCOPE(link);
+    return peers_has_record(&link->peers, node);
 }
 
 const char *actor_link_url(const struct actor_link *link)

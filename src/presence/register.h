@@ -124,6 +124,7 @@ struct register_row {
     uint32_t absent_s;        // the `absent` of a station's last event, if that is a join
     enum absence_cause cause; // the `cause` of that join
     struct topic_end topic;   // only a member's row uses this
+    uint32_t away_s;          // the sleep that a member will announce when it stops; 0: none
     uint16_t traits;          // an agent's bits of enum agent_trait
     uint16_t retry_s;         // a member's longest delay between connection attempts; 0: short
     bool is_doubted;          // a station's row is in doubt: the event topic may contradict it
@@ -155,6 +156,9 @@ struct observation {
     // The engine has the member, or the station was heard since the last interruption. A name whose
     // `state` is joined without this flag is only presumed.
     bool is_present;
+    // Rule T1: if the member is silent after this agent's next or last stop, it may have begun a
+    // sleep during that stop. A crash of this agent loses the flag.
+    bool may_sleep;
 };
 
 // Pending work: what an agent has yet to do about a name.

@@ -7,6 +7,7 @@
 #include "harness/test.h"
 #include "presence/members/member_register.h"
 #include "presence/members/member_row.h"
+#include "presence/shared_timeout.h"
 #include "sim/world/world.h"
 #include "world_broker.h"
 
@@ -87,7 +88,8 @@ static struct {
     enum listing truth[NODES_MAX]; // what each list must say, if `has_truth`
     bool has_truth[NODES_MAX];
     bool is_broker_stopping;
-    bool is_armed; // the next agent that publishes fails
+    bool keeps_observations; // an agent that starts finds what an orderly stop has stored
+    bool is_armed;           // the next agent that publishes fails
     struct duty duties[DUTIES_MAX];
     struct topic_message messages[MESSAGES_MAX];
     int duty_count, message_count, repeats;
@@ -381,7 +383,11 @@ static void reset_host(int index, bool has_rows)
     struct host *node = &trial.nodes[index];
     struct name_register *names = &node->members.names;
     struct register_entry stored[NODES_MAX];
+    struct shared_timeout timeouts[NODES_MAX];
     memcpy(stored, node->memory, sizeof stored);
+    for (int i = 0; i < NODES_MAX; i++) {
+        timeouts[i] = shared_timeout_of(names, &stored[i], node->members.facts.now);
+    }
     memset(node, 0, offsetof(struct host, members.changes));
     node->members.ops = &ops;
     node->members.facts = (struct member_facts){.gap_ns = GAP_NS,
@@ -398,7 +404,11 @@ static void reset_host(int index, bool has_rows)
     register_init(names, node->memory, NODES_MAX, 0, &register_ops, node);
     for (int i = 0; has_rows && i < NODES_MAX; i++) {
         if (stored[i].row.serial != 0) {
-            register_restore(names, stored[i].name, &stored[i].row, time_of(index));
+            struct register_entry *entry =
+                register_restore(names, stored[i].name, &stored[i].row, time_of(index));
+            if (trial.keeps_observations) {
+                shared_timeout_restore_member(entry, &timeouts[i], true, time_of(index));
+            }
         }
     }
     member_register_resume(&node->members);
@@ -926,6 +936,35 @@ static void replace_agent(void)
     memset(trial.has_truth, 0, sizeof trial.has_truth);
 }
 
+// A desk with `away` goes off after all agents have stopped or crashed, and never returns.
+static void pass_night(void)
+{
+    const int desk = trial.count - 1;
+    const int64_t away_ns = 5 * TIMEOUT_NS;
+    const bool is_orderly = draw(3) > 0;
+    repair_all(trial.count);
+    check_true();
+    for (int i = 0; i < trial.agents; i++) {
+        struct member_register *members = &trial.nodes[i].members;
+        struct register_entry *entry =
+            register_find(&members->names, world_name(trial.world, desk));
+        member_register_set_away(members, entry, away_ns / NS_PER_S);
+        apply_fault(i, is_orderly ? STOP : KILL);
+    }
+    apply_fault(desk, STOP);
+    run_for(2 * TIMEOUT_NS);
+
+    trial.keeps_observations = is_orderly;
+    repair_all(trial.agents);
+    trial.keeps_observations = false;
+    run_for(away_ns);
+    for (int i = 0; i < trial.agents; i++) {
+        ck_assert_msg(listing_of(i, desk) == (is_orderly ? PRESENT : MISSING),
+                      "seed %" PRIu64 ": %c is wrong about the desk", trial.seed, 'a' + i);
+    }
+    check_true();
+}
+
 // In the end all agents return, and some programs stay dead.
 static void play_with_registers(enum kind kind, uint64_t seed)
 {
@@ -962,6 +1001,9 @@ static void play_with_registers(enum kind kind, uint64_t seed)
         if (trial.agents > 1 && seed % 4 == 0) {
             return_at_the_timeout();
         }
+    }
+    if (seed % 5 == 0) {
+        pass_night();
     }
     world_free(trial.world);
 }

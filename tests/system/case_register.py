@@ -2,6 +2,7 @@
 """The members in the register: what a subscriber sees through restarts of the broker and of agents."""
 
 import json
+import signal
 
 import api
 from cases import case
@@ -76,6 +77,42 @@ def register_waits_for_a_member_that_saves_traffic(world: World) -> None:
     topic.expect("leave", "x", 30)
     (leave,) = topic.expect("leave", "y", 120)
     check(leave["mono"] - restarted > 120, f"the agent has waited for only {leave['mono'] - restarted:.0f} s")
+
+
+@case(seconds=60, timing=TOLERANT, long_lease=True)
+def sleep_needs_no_witness(world: World) -> None:
+    """Of the hosts that vanish while the only agent is stopped, one with `away` in all groups and without a record is asleep."""
+    world.start_broker()
+    topic, records = Subscriber(world), world.tap("actor/@/+")
+    agent, file = stored_agent(world, "a", "--states"), world.dir / "x.conf"
+    file.write_text("group g { }\n")
+    desk = world.node("x", "--topics", "none", "--config", str(file), groups=())
+    cut = program(world, "y", "--away", "600")
+    (world.dir / "z.conf").write_text("group g { }\ngroup lab { away = 600 }\n")
+    other = world.node("z", "--topics", "none", "--config", str(world.dir / "z.conf"), groups=())
+    topic.expect("join", "axyz")
+    file.write_text("group g { away = 900 }\ngroup lab { away = 600 }\n")
+    desk.process.send_signal(signal.SIGHUP)
+
+    def stated():
+        return {row["name"]: row["about"].get("away") for row in api.ask(agent.socket, "/v1/groups/g")[1]["members"]}
+
+    world.wait("the stated times", 10, lambda: stated() == {"x": 600, "y": 600, "z": None})
+    record = next(each.payload for each in list(records.heard) if each.topic.endswith("/y"))
+    agent.terminate()
+    topic.expect("leave", "a")
+    agent.wait(5)
+    for node in desk, cut, other:
+        node.terminate()
+        node.wait(10)
+    records.publish("actor/@/y", record, retain=True)  # as after a power cut of the host and the broker
+
+    stored_agent(world, "a", "--states")
+    topic.expect("join", "a")
+    topic.expect("leave", "yz", 30)
+    check("until" in read_state(world, "x", "asleep"), "the state has no time of return")
+    await_timeout(world)
+    topic.expect_nothing()
 
 
 @case(seconds=40, timing=TOLERANT, long_lease=True)

@@ -5,8 +5,10 @@
 
 #include "base/util/time_units.h"
 #include "harness/test.h"
+#include "presence/flush_rule.h"
 #include "presence/members/member_register.h"
 #include "presence/members/member_row.h"
+#include "presence/shared_timeout.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -886,6 +888,117 @@ TEST(failure_of_a_stored_member_counts_for_the_verdict, .first = NAME_LEFT, .loo
     receive_row(published("y", (enum name_reason)_i));
     ck_assert_int_eq(entry_of("x")->row.is_silent, _i != NAME_LEFT);
     ck_assert(!entry_of("y")->row.is_silent);
+}
+
+CASE("T1: presumed sleep");
+
+enum { AWAY = 5 * TIMEOUT, DOWNTIME = 20 * TIMEOUT };
+
+// Ends this process, and begins another that has the row of "x".
+static void restart(bool is_orderly, int downtime)
+{
+    if (is_orderly) {
+        step((struct member_input){.type = MEMBER_INPUT_STOP});
+    }
+    const struct register_row row = entry_of("x")->row;
+    const struct shared_timeout timeout =
+        shared_timeout_of(&agent.names, entry_of("x"), facts->now);
+    const int64_t start_ns = world.now_ns + downtime * NS_PER_MS;
+
+    set_up();
+    world.now_ns = start_ns;
+    const struct register_time now = {start_ns, now_ms()};
+    shared_timeout_restore_member(register_restore(&agent.names, "x", &row, now), &timeout,
+                                  is_orderly, now);
+    member_register_resume(&agent);
+    see("m", NAME_NEW);
+}
+
+static const struct {
+    bool lacks_away, crashes, was_lost, was_unlinked, has_record, is_met, restarts_again;
+    int leave_after; // from the last start
+} silences[] = {
+    {.leave_after = AWAY + TIMEOUT},
+    {.restarts_again = true, .leave_after = AWAY + TIMEOUT},
+    // The broker's host has shut down first, and has sent all wills.
+    {.was_lost = true, .was_unlinked = true, .leave_after = AWAY + TIMEOUT},
+    {.lacks_away = true, .leave_after = TIMEOUT},
+    {.crashes = true, .leave_after = TIMEOUT},
+    {.crashes = true, .restarts_again = true, .leave_after = TIMEOUT},
+    {.was_lost = true, .leave_after = TIMEOUT},
+    {.has_record = true, .leave_after = TIMEOUT},
+    {.has_record = true, .restarts_again = true, .leave_after = TIMEOUT},
+    {.is_met = true, .leave_after = TIMEOUT},
+};
+
+TEST(silence_is_a_sleep_only_after_an_orderly_stop_without_other_evidence, .loops = ROWS(silences))
+{
+    settle();
+    member_register_set_away(&agent, entry_of("x"), silences[_i].lacks_away ? 0 : AWAY / MS_PER_S);
+    if (silences[_i].was_lost) {
+        see("x", NAME_LOST);
+    }
+    if (silences[_i].was_unlinked) {
+        set_link(false);
+    }
+
+    restart(!silences[_i].crashes, DOWNTIME);
+    if (silences[_i].has_record) {
+        step((struct member_input){MEMBER_INPUT_PRESENCE_RECORD, .name = "x"});
+    }
+    if (silences[_i].is_met) {
+        see("x", NAME_RETURNED);
+        see("x", NAME_EXPIRED);
+        clear();
+    }
+    if (silences[_i].restarts_again) {
+        restart(true, GAP);
+    }
+
+    // A stored timeout is rounded up by a millisecond.
+    const int excess = wait_for(&seen.emitted.count) - silences[_i].leave_after;
+    ck_assert_msg(excess == 0 || excess == 1, "the leave is %d ms late", excess);
+    ck_assert_str_eq(seen.emitted.text, "-x:expired ");
+}
+
+static void presume_sleep(void)
+{
+    settle();
+    member_register_set_away(&agent, entry_of("x"), AWAY / MS_PER_S);
+    restart(true, DOWNTIME);
+    run(2 * TIMEOUT);
+    ck_assert_int_eq(entry_of("x")->row.state, NAME_ASLEEP);
+}
+
+TEST(restart_does_not_prolong_a_presumed_sleep)
+{
+    presume_sleep();
+    restart(true, 0);
+    const int wait = wait_for(&seen.emitted.count);
+    ck_assert(wait > AWAY - TIMEOUT - GAP && wait <= AWAY - TIMEOUT + GAP);
+}
+
+TEST(presumed_sleep_yields_to_the_unconfirmed_leave_of_a_witness)
+{
+    presume_sleep();
+    struct wire_row wire = published("x", NAME_LOST);
+    wire.is_confirmed = false;
+    receive_row(wire);
+    ck_assert_int_eq(wait_for(&seen.emitted.count), 0);
+    ck_assert_str_eq(seen.emitted.text, "-x:lost ");
+}
+
+TEST(sleep_and_waking_of_an_agent_are_flushed)
+{
+    settle();
+    member_register_set_actord(&agent, entry_of("x"), true);
+    world.back_by_ns = world.now_ns + NS_PER_MINUTE;
+    for (int i = 0; i < 2; i++) {
+        const struct flush_mark mark = flush_mark(entry_of("x"));
+        run(3 * GAP);
+        ck_assert(flush_is_due(&mark, entry_of("x")));
+        world.back_by_ns = 0;
+    }
 }
 
 // --- T4, T5 and T7: who publishes, and when ------------------------------------------------------

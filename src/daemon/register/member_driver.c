@@ -256,6 +256,8 @@ static void describe(struct group_register *self, const char *name)
                                json_is_true(json_object_get(about, "agent")));
     member_register_set_retry(&self->members, entry,
                               json_integer_value(json_object_get(about, "retry")));
+    member_register_set_away(&self->members, entry,
+                             json_integer_value(json_object_get(about, "away")));
     json_decref(details);
     json_decref(about);
 }
@@ -352,6 +354,20 @@ static void poll_record(void *context, const char *name, uint32_t index)
     }
 }
 
+// Rule T1: a record ends the presumption of a sleep, also without an event topic and with a key.
+static void poll_records_of_unmet(struct group_register *self)
+{
+    FOR_ENTRIES (entry, &self->members.names) {
+        if (entry->row.away_s == 0 || entry->member.has_joined) {
+            continue;
+        }
+        if (link_has_record(self->group->agent->link, entry->name)) {
+            step(self,
+                 (struct member_input){.type = MEMBER_INPUT_PRESENCE_RECORD, .name = entry->name});
+        }
+    }
+}
+
 static void poll_engine(struct group_register *self)
 {
     self->polled_ns = self->members.facts.now.ns;
@@ -363,6 +379,7 @@ static void poll_engine(struct group_register *self)
     if (self->members.facts.has_topic && self->members.is_hearing) {
         actor_presences(self->group->actor, poll_record, self);
     }
+    poll_records_of_unmet(self);
 }
 
 static void withdraw_stations(struct group_register *self)

@@ -91,17 +91,23 @@ static json_t *own_retry(const struct actor_link_config *config)
     return json_integer((retry_ns + NS_PER_S - 1) / NS_PER_S);
 }
 
+static json_t *own_away(const struct peers *peers)
+{
+    return peers->away_s > 0 ? json_integer(peers->away_s) : NULL;
+}
+
 // The most important fields come first in the JSON, because a transport may omit the last ones.
 int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups, json_t *leases)
 {
     char ip[INET6_ADDRSTRLEN];
     const char *uuid = peers->config->uuid[0] != '\0' ? peers->config->uuid : NULL;
     json_t *about = json_pack(
-        "{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o, s:o, s:s}", "incarnation",
+        "{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o, s:o, s:s}", "incarnation",
         (json_int_t)incarnation, "groups", groups, "ip", find_local_address(peers, ip), "uuid",
         uuid, "agent", peers->config->is_agent ? json_true() : NULL, "keepalive",
-        own_keepalive(peers->config), "leases", leases, "retry", own_retry(peers->config), "tags",
-        tags_of(peers->config), "addresses", local_address_list(), "version", PACKAGE_VERSION);
+        own_keepalive(peers->config), "leases", leases, "retry", own_retry(peers->config), "away",
+        own_away(peers), "tags", tags_of(peers->config), "addresses", local_address_list(),
+        "version", PACKAGE_VERSION);
     char *text = about != NULL ? json_dumps(about, JSON_COMPACT) : NULL;
     json_decref(about);
     bool same = text != NULL && peers->announced != NULL && strcmp(text, peers->announced) == 0;
@@ -360,7 +366,7 @@ static bool is_confirmed(const struct peers *peers, const json_t *old, const jso
 // Whether the metadata has changed, apart from the incarnation and the groups.
 static bool differs(const json_t *known, const json_t *new)
 {
-    static const char *const keys[] = {"ip", "uuid", "tags", "addresses", "retry"};
+    static const char *const keys[] = {"ip", "uuid", "tags", "addresses", "retry", "away"};
     json_t *old = about_of(known);
     bool differs = old == NULL;
     for (size_t i = 0; i < sizeof keys / sizeof *keys && !differs; i++) {
@@ -594,6 +600,12 @@ void peers_list(const struct peers *peers, const char *group, actor_member_fn *t
         }
         json_decref(about);
     }
+}
+
+bool peers_has_record(const struct peers *peers, const char *node)
+{
+    const json_t *link = json_object_get(json_object_get(peers->known, node), LINK_KEY);
+    return link != NULL && json_integer_value(link) == (json_int_t)peers->downs;
 }
 
 // Whether a node's announcement lists the group. Uses a substring search, to avoid parsing every

@@ -59,6 +59,7 @@ struct peers {
     struct json_t *asked; // the names of the nodes whose next announcement answers a question
     uint64_t serial;      // counts the changes of `announced`
     uint64_t downs;       // how often the link has gone down
+    int64_t away_s;       // the absence that this node will announce when it stops; 0: none
     uv_timer_t timer;
     char *announced; // this node's last announcement
     struct local_address_watcher addresses;
@@ -113,6 +114,9 @@ void peers_replay_presence(struct peers *peers, const char *group);
 // Calls `tell` for each node that the transport has reported in the group since the link was last
 // down, confirmed or not.
 void peers_list(const struct peers *peers, const char *group, actor_member_fn *tell, void *context);
+
+// Whether the transport has reported the node since the link was last down, in any group.
+bool peers_has_record(const struct peers *peers, const char *node);
 
 // Estimates how many members of a group the transport has reported since the link was last down,
 // including those that have sent no packet yet (rule M5).

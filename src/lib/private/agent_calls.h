@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 struct actor;
+struct actor_link;
 struct actor_link_config;
 
 // Makes a link without a key limit its presence record as if it had one (rule K6).
@@ -22,5 +23,12 @@ struct python_status group_python_status(const struct actor *actor);
 
 // Sets whether this node takes each turn twice, so that an unknown Python node sends a beacon.
 void group_seek_python(struct actor *actor, bool seeks);
+
+// States in the presence record which absence this node will announce when it stops; 0: none.
+void link_set_away(struct actor_link *link, int64_t away_ns);
+
+// Whether the transport has reported the node's presence record on this connection, and still holds
+// it. The record may be that of a dead node, and is not authenticated.
+bool link_has_record(struct actor_link *link, const char *node);
 
 #endif

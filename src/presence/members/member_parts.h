@@ -71,8 +71,12 @@ bool member_absence_knows_more(const struct register_row *row, const struct regi
 // Returns how much longer the member may sleep, or 0 if it was awake when it was last observed.
 int64_t member_sleep_wait_ns(const struct member_register *m, const struct observation *observed);
 
-// Postpones a pending leave that is due although the member's sleep still lasts.
+// Corrects the deadline of a pending leave by what is known of the member's sleep.
 void member_sleep_review(const struct member_register *m, struct register_entry *entry);
+
+// Takes the silence of a member whose leave is due for a sleep that began while this agent was
+// stopped, if nothing speaks against that. Returns whether the observation has changed.
+bool member_sleep_presume(struct member_register *m, struct register_entry *entry);
 
 // Observes the sleep in another agent's row, if this agent has missed its beginning. The entry's
 // row is the merge of `old` and `other`. Returns whether the observation has changed.

@@ -166,7 +166,8 @@ static void on_join(struct member_register *m, const struct member_input *in)
                                            .seen_ms = m->facts.now.ms,
                                            .state = NAME_ONLINE,
                                            .reason = in->reason,
-                                           .is_present = true};
+                                           .is_present = true,
+                                           .may_sleep = true};
     entry->member.has_joined = true;
     m->is_list_outdated = true; // the list may lack a name whose leave was pending
 
@@ -384,6 +385,11 @@ static void on_presence_record(struct member_register *m, const char *name)
         return;
     }
 
+    // Rule T1: a member that stops in order clears its record, so this one has not.
+    if (!entry->member.has_joined) {
+        entry->observed.may_sleep = false;
+    }
+
     // The link deletes the presence records of dead nodes. A record that outlasts the timeout thus
     // belongs to a node that only listens, which has never joined and needs no leave.
     const bool has_never_joined =
@@ -582,7 +588,10 @@ static int64_t review_observation(struct member_register *m, struct register_ent
         return REGISTER_NEVER;
     }
     if (is_leave_pending(entry)) {
-        member_sleep_review(m, entry); // postpones the deadline of a member that still sleeps
+        member_sleep_review(m, entry);
+        if (member_sleep_presume(m, entry)) {
+            rows_copy_sleep(m, entry);
+        }
         member_python_review(m, entry);
         return review_pending_leave(m, entry);
     }
@@ -672,6 +681,10 @@ static void on_stop(struct member_register *m, const struct member_input *in)
     // No timer follows, so the rows get all queued changes without the waits of rule T4.
     FOR_ENTRIES (entry, &m->names) {
         rows_apply_change(m, entry);
+        // Rule T1: this agent has lost the member while it could hear, which was no sleep.
+        if (m->is_hearing && is_leave_pending(entry) && !entry->member.is_unheard) {
+            entry->observed.may_sleep = false;
+        }
     }
 
     if (m->facts.has_topic) {

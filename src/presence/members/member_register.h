@@ -187,6 +187,10 @@ void member_register_set_actord(struct member_register *m, struct register_entry
 void member_register_set_retry(struct member_register *m, struct register_entry *entry,
                                int64_t retry_s);
 
+// Notes the sleep that the member will announce when it stops, as its announcement states; 0: none.
+void member_register_set_away(struct member_register *m, struct register_entry *entry,
+                              int64_t away_s);
+
 // Rule R17: whether a member that leaves, or has left, was gone before the agents learned of it.
 bool member_has_left_earlier(const struct register_entry *entry);
 

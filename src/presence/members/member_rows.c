@@ -9,6 +9,7 @@
 
 #include "base/util/time_units.h"
 #include "presence/row_absences.h"
+#include "presence/stations/station_register.h"
 
 enum { QUEUE_READS_PER_GAP = 8 }; // an agent that resumes reads its queue in this part of a gap
 
@@ -175,6 +176,16 @@ void member_register_set_retry(struct member_register *m, struct register_entry 
     struct register_row row = entry->row;
     row.retry_s = (uint16_t)MIN(MAX(retry_s, 0), ROW_RETRY_MAX_S);
     if (row.retry_s != entry->row.retry_s) {
+        rows_set(m, entry, row);
+    }
+}
+
+void member_register_set_away(struct member_register *m, struct register_entry *entry,
+                              int64_t away_s)
+{
+    struct register_row row = entry->row;
+    row.away_s = (uint32_t)MIN(MAX(away_s, 0), STATION_FOR_MAX_S);
+    if (row.away_s != entry->row.away_s) {
         rows_set(m, entry, row);
     }
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Decides how long the leave of a sleeping member waits if this agent's engine does not know of the
 // sleep, because it began before the agent's start (rule T1). The agent then has the sleep from its
-// own files, or from another agent's row. A sleep begins at `seen_ms`, and lasts `for_s`.
+// own files or from another agent's row, or presumes it. A sleep begins at `seen_ms`, and lasts
+// `for_s`.
 #include "member_parts.h"
 
 #include "base/util/time_units.h"
+#include "presence/stations/station_register.h"
 
 // Returns the rest of the sleep by the wall clock, or 0 if that clock is outside the sleep.
 static int64_t rest_ns(const struct member_register *m, const struct observation *observed)
@@ -38,19 +40,57 @@ static void wait_for_waking(const struct member_register *m, struct register_ent
 
 void member_sleep_review(const struct member_register *m, struct register_entry *entry)
 {
-    const struct observation *observed = &entry->observed;
-    if (observed->deadline_ns > m->facts.now.ns) {
-        return;
-    }
+    struct observation *observed = &entry->observed;
     // The engine has had a message of the member since the interruption, and so knows of any sleep.
     if (!entry->member.is_unheard) {
         return;
     }
+    // Another agent has seen the member leave since, so the sleep must not hide that.
+    if (observed->state == NAME_ASLEEP && entry->row.state == NAME_OFFLINE &&
+        entry->row.seen_ms >= observed->seen_ms) {
+        observed->deadline_ns = MIN(observed->deadline_ns, entry->member.grace_ns);
+        return;
+    }
 
     // The clock was ahead when the deadline was set, as it can be just after a boot.
-    if (rest_ns(m, observed) > m->facts.timeout_ns) {
+    if (observed->deadline_ns <= m->facts.now.ns && rest_ns(m, observed) > m->facts.timeout_ns) {
         wait_for_waking(m, entry);
     }
+}
+
+bool member_sleep_presume(struct member_register *m, struct register_entry *entry)
+{
+    struct observation *observed = &entry->observed;
+    const struct register_time now = m->facts.now;
+    // The member's grace period comes first, in which its message or presence record may arrive.
+    if (!observed->may_sleep || observed->deadline_ns > now.ns) {
+        return false;
+    }
+    // Rule T1: this process has met the member, and would have received its announcement.
+    if (entry->member.has_joined || is_self(m, entry)) {
+        return false;
+    }
+    // Some agent has witnessed the member's sleep or leave.
+    if (observed->state != NAME_ONLINE || !name_is_joined(entry->row.state)) {
+        return false;
+    }
+    // The member may have stopped just before this agent could hear again.
+    const int64_t end_ns = m->resumed_ns + entry->row.away_s * NS_PER_S;
+    if (end_ns <= now.ns) {
+        return false;
+    }
+
+    // `seen_ms` stays the last contact, so an agent that has heard the member later does not adopt
+    // this sleep.
+    if (observed->seen_ms == 0 || observed->seen_ms > now.ms) {
+        observed->seen_ms = now.ms;
+    }
+    const int64_t for_ms = now.ms - observed->seen_ms + (end_ns - now.ns) / NS_PER_MS;
+    observed->for_s = (uint32_t)MIN(for_ms / MS_PER_S, STATION_FOR_MAX_S);
+    observed->state = NAME_ASLEEP;
+    observed->deadline_ns = end_ns + m->facts.timeout_ns + m->facts.leave_after_ns;
+    m->is_list_outdated = true;
+    return true;
 }
 
 bool member_sleep_learn(struct member_register *m, struct register_entry *entry,

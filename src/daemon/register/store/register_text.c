@@ -82,6 +82,7 @@ static void add_timeout(struct extras *extras, const struct register_row *row,
     add_number(extras, "session", observed->session, 0);
     add_number(extras, "source", observed->source, 0);
     add_number(extras, "graces", observed->missed_timeouts, 0);
+    add_number(extras, "sleepy", observed->may_sleep, 0);
     add_number(extras, "at", timeout->heard_ms, 0);
     add_number(extras, "left", timeout->left_ms, 0);
     add_number(extras, "silent", timeout->silent_ms, 0);
@@ -106,6 +107,7 @@ static struct shared_timeout get_timeout(const json_t *extras, const struct regi
     observed->source = (uint16_t)get_number(extras, "source", UINT16_MAX, 0);
     observed->missed_timeouts =
         (uint8_t)get_number(extras, "graces", REGISTER_MISSED_TIMEOUTS_MAX, 0);
+    observed->may_sleep = get_number(extras, "sleepy", 1, 0) != 0;
     timeout.heard_ms = get_number(extras, "at", REGISTER_TIME_MAX_MS, 0);
     timeout.left_ms = get_number(extras, "left", SHARED_TIMEOUT_MAX_MS, 0);
     timeout.silent_ms = get_number(extras, "silent", SHARED_TIMEOUT_MAX_MS, 0);
@@ -244,6 +246,7 @@ size_t register_write_row(const struct register_entry *entry, const struct share
     add_word(&extras, "cause", absence_cause_text(row->cause), "");
     add_number(&extras, "traits", row->traits, 0);
     add_number(&extras, "retry", row->retry_s, 0);
+    add_number(&extras, "sleeps", row->away_s, 0);
     add_topic(&extras, &row->topic);
     add_absences(&extras, row);
     if (timeout != NULL) {
@@ -303,6 +306,7 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
     parsed->row.topic = get_topic(extras, parsed->row.event_ms);
     parsed->row.traits = (uint16_t)get_number(extras, "traits", UINT16_MAX, 0);
     parsed->row.retry_s = (uint16_t)get_number(extras, "retry", ROW_RETRY_MAX_S, 0);
+    parsed->row.away_s = (uint32_t)get_number(extras, "sleeps", STATION_FOR_MAX_S, 0);
     // The row of a publisher of release 0.7.0 has only this flag, or bit 3 of the traits too.
     if ((flags & ROW_AGENT) != 0) {
         parsed->row.traits |= TRAIT_TOPIC;
