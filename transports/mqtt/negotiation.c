@@ -347,10 +347,14 @@ const char *mqtt_reason_name(int reason)
 
 void mqtt_describe_refusal(int reason, const char *user, char *text, size_t size)
 {
+    // A broker that admits only some client identifiers may give the same code as for a login.
     if (mqtt_is_login_refusal(reason) && user != NULL) {
-        snprintf(text, size, "the broker refuses the user \"%s\" or the password", user);
+        snprintf(text, size,
+                 "the broker refuses the user \"%s\" or the password, or the client identifier",
+                 user);
     } else if (mqtt_is_login_refusal(reason)) {
-        snprintf(text, size, "the broker requires a user name and password");
+        snprintf(text, size,
+                 "the broker requires a user name and password, or another client identifier");
     } else if (mqtt_is_version_refusal(reason)) {
         snprintf(text, size, "the broker speaks neither MQTT 5 nor 3.1.1");
     } else if (reason == 2 || reason == MQTTREASONCODE_CLIENT_IDENTIFIER_NOT_VALID) {
