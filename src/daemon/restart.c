@@ -78,7 +78,7 @@ bool restart_read_settings(struct settings *settings, struct diagnostics *diagno
                         "cannot read the settings that were saved before the restart");
         return false;
     }
-    raw_values_apply(settings->raw_values, settings, diagnostics);
+    settings_apply(settings, diagnostics);
     for (int i = 0; i < settings->group_count && states[i] >= '0'; i++) {
         settings->groups[i].participation = (enum participation)(states[i] - '0');
     }

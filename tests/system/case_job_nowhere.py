@@ -234,6 +234,23 @@ def minimal_agent_leads_only_while_it_has_a_hook(world: World) -> None:
 
 
 @case(seconds=90, timing=DEFAULTS)
+def minimal_agent_has_no_job_after_a_restart(world: World) -> None:
+    """A reload that restarts the agent does not turn its hook on `*` into a job."""
+    world.start_broker()
+    file = world.dir / "x.conf"
+    file.write_text("")
+    agent = start_agent(world, "x", *MINIMAL, "--on", "*=true", "--config", str(file))
+    world.await_event("link-up", 5)
+    file.write_text("prefix = other\n")
+    reloaded = now()
+    check("restart" in ctl(agent, "reload").stdout, "the reload does not restart the agent")
+    world.await_event("link-up", 5, reloaded)
+    wait_until(now() + 60)
+    check(not world.events("steady"), "an agent without a job leads")
+    check_stays_ok(world, agent)
+
+
+@case(seconds=90, timing=DEFAULTS)
 def agent_gives_way_when_its_job_is_removed(world: World) -> None:
     """An agent that has had a runner keeps the role, whatever a reload removes."""
     for has_runner in (False, True):

@@ -256,6 +256,14 @@ bool settings_init(struct settings *settings, struct diagnostics *diagnostics)
     return true;
 }
 
+void settings_apply(struct settings *settings, struct diagnostics *diagnostics)
+{
+    raw_values_apply(settings->raw_values, settings, diagnostics);
+    job_settings_complete(settings, diagnostics);
+    await_jobs_if_minimal(settings);
+    keep_turns_only_groups_quiet(settings);
+}
+
 bool settings_read(struct settings *settings, int argc, char **argv,
                    struct diagnostics *diagnostics)
 {
@@ -280,10 +288,7 @@ bool settings_read(struct settings *settings, int argc, char **argv,
     settings->is_unconfigured = settings->raw_values->groups == 0 &&
                                 raw_values_text(settings->raw_values, "group") == NULL &&
                                 raw_values_text(settings->raw_values, "transport") == NULL;
-    raw_values_apply(settings->raw_values, settings, diagnostics);
-    job_settings_complete(settings, diagnostics);
-    await_jobs_if_minimal(settings);
-    keep_turns_only_groups_quiet(settings);
+    settings_apply(settings, diagnostics);
     if (settings->is_station) {
         check_station(settings, diagnostics);
     }

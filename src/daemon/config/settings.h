@@ -133,9 +133,11 @@ bool settings_read(struct settings *settings, int argc, char **argv,
                    struct diagnostics *diagnostics);
 void settings_free(struct settings *settings);
 
-// Initializes the settings to their defaults, for a caller that adds and applies the raw values
-// itself. The result is as for settings_read().
+// Initializes the settings to their defaults, for a caller that adds the raw values itself. The
+// result is as for settings_read().
 bool settings_init(struct settings *settings, struct diagnostics *diagnostics);
+// Applies the raw values, and whatever their combination implies.
+void settings_apply(struct settings *settings, struct diagnostics *diagnostics);
 
 // Whether the IP address is a floating address of any service.
 bool settings_is_floating_address(const struct settings *settings, const char *ip);
