@@ -319,6 +319,19 @@ static void join_missing(struct reload *reload)
     }
 }
 
+// A link whose last work the reload has removed saves traffic again.
+static void update_urgency(struct agent *agent)
+{
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
+        // A runner's work is not in the settings.
+        if (group->departure.retains_lease) {
+            return;
+        }
+    }
+    actor_link_set_urgent(agent->link, settings_has_work(agent->settings));
+}
+
 // --- The steps -----------------------------------------------------------------------------------
 
 bool reload_is_running(const struct reload *reload)
@@ -380,6 +393,7 @@ bool reload_advance(struct reload *reload)
             return false;
         }
         join_missing(reload);
+        update_urgency(agent);
         if (reload->report.errors.count > 0 && !reload->is_rollback) {
             reload->is_rollback = true;
             reload->next = reload->previous;

@@ -8,7 +8,7 @@ import subprocess
 from case_tls import Authority
 from cases import case
 from clock import check, deadline, now, wait_until
-from ctl import ctl, start_agent
+from ctl import Runner, ctl, start_agent
 from lan import Namespace
 from proxy import Proxy
 from world import STEADY, World
@@ -99,6 +99,31 @@ def retries_slow_down_unless_a_service_waits(world: World) -> None:
         world.await_event("link-up", 3, node=node)
 
 
+@case(seconds=50, timing=STEADY)
+def retries_follow_the_watches(world: World) -> None:
+    """A minimal agent keeps trying while it has a watch, whatever it had before a reload. A runner's work stays."""
+    broker = world.start_broker()
+    watch = "watch { family = esphome }"
+    changes = {"kept": (watch, watch), "added": ("", watch), "removed": (watch, ""), "runner": (watch, "")}
+    lines = {name: Line(world) for name in changes}
+    for name, (before, after) in changes.items():
+        file = world.dir / f"{name}.conf"
+        file.write_text(f"group {name} {{ {before} }}")
+        options = "--profile", "minimal", "--config", str(file)
+        agent = start_agent(world, name, *options, groups=(name,), url=lines[name].url)
+        world.await_event("link-up", 5, node=agent)
+        if name == "runner":
+            Runner(world, agent, "sleep", "1000")
+            world.await_event("steady", 30, node=agent)
+        file.write_text(f"group {name} {{ {after} }}")
+        check(ctl(agent, "reload").returncode == 0, "the reload has failed")
+    killed = broker.kill()
+    wait_until(killed + 2 * SLOW_AFTER)
+    for name, line in lines.items():
+        attempts = sum(time > killed + SLOW_AFTER for time in line.times)
+        check(attempts < 8 if name == "removed" else attempts > 12, f"{name} has made {attempts} late attempts")
+
+
 @case(seconds=45, timing=STEADY)
 def retries_follow_the_network(world: World) -> None:
     """A node whose delay has grown to about half a minute connects as soon as its host gets an address."""
@@ -174,6 +199,7 @@ def retries_in_check(world: World) -> None:
         (("--profile", "quiet", "--report-every", "1200"), "120 s, or 1200 s"),
         (("--profile", "metered"), "30 s, or 1200 s"),
         (("--profile", "metered", "--on", "unsteady=true"), "1.5 s, or 1200 s"),
+        (("--profile", "minimal", "--watch", "auto"), "1.5 s, or 1200 s"),
     ):
         output = world.run("--check", "-t", "mqtt://127.0.0.1", "-g", "g", *options).stdout
         check(f"connection attempts: {delays}" in output, f"{options}: {output}")

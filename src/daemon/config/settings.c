@@ -349,6 +349,10 @@ bool settings_has_work(const struct settings *settings)
         if (group_has_work(settings, &settings->groups[i])) {
             return true;
         }
+        // A device may announce its return only once, soon after the broker's.
+        if (settings->groups[i].watches.count > 0) {
+            return true;
+        }
     }
     return false;
 }

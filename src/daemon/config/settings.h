@@ -142,8 +142,8 @@ void settings_apply(struct settings *settings, struct diagnostics *diagnostics);
 // Whether the IP address is a floating address of any service.
 bool settings_is_floating_address(const struct settings *settings, const char *ip);
 
-// Whether work depends on this host's roles: a job, a service, shards, a vote or a steady leader's
-// hook.
+// Whether work depends on this host's link: a job, a service, shards, a vote, a steady leader's
+// hook or a watch.
 bool settings_has_work(const struct settings *settings);
 
 // Whether the group has a command, a service, shards, or a hook on the steady role.
