@@ -49,6 +49,8 @@ struct actor_plain_ops {
     void (*hurry)(struct actor_transport *connection);
     // Passes actor_link_test_login() to a link's own connection.
     void (*test_login)(struct actor_transport *connection);
+    // Asks the broker for packets of up to 1 MiB instead of 64 KiB. Call right after open().
+    void (*take_large_packets)(struct actor_transport *connection);
 };
 
 #endif

@@ -2,6 +2,7 @@
 // A client: a plain connection to the broker of a link.
 #include "asyncactor/client.h"
 #include "lib/link/link.h"
+#include "lib/private/agent_calls.h"
 #include "transports/plain.h"
 
 #include <inttypes.h>
@@ -193,6 +194,13 @@ int actor_client_new(struct actor_client **client, struct actor_link *link, cons
     link_wake(link);
     *client = made;
     return ACTOR_OK;
+}
+
+void client_serve_watches(struct actor_client *client)
+{
+    LINK_LOCK_SCOPE(client->link);
+    client->slot.info->plain->take_large_packets(client->slot.transport);
+    transport_slot_set_pace(&client->slot, &client->link->config, true);
 }
 
 int actor_client_publish(struct actor_client *client, const char *topic, const void *payload,

@@ -19,6 +19,7 @@ from proxy import Proxy
 from subscriber import Subscriber, stored_agent
 from world import DEFAULTS, TOLERANT
 
+MIB = 1024 * 1024
 PAGE = manual.ROOT / "doc/devices.md"
 # The family, the name and the topic, in which % varies, and the payloads of life and death.
 DEVICES = (
@@ -244,6 +245,24 @@ def watch_pairs_sparkplug_deaths(world):
         for kind, bd_seq in (("NBIRTH", 0), ("NBIRTH", 1), ("NDEATH", death)):
             tap.publish(f"spBv1.0/g/{kind}/{node}", b"\x12\x09\x0a\x05bdSeq\x58" + bytes([bd_seq]))
     await_states(world, agent.socket, {"g-late": "online", "g-dead": "offline"})
+
+
+@case(seconds=5, timing=TOLERANT, long_lease=True)
+def watch_takes_births_of_up_to_1_mib(world):
+    """A large birth counts, and a larger one does not arrive. Many of them do not stay in memory."""
+    world.start_broker()
+    agent, tap = start_watcher(world, "--watch", "sparkplug-b"), world.tap("none")
+    tap.publish("spBv1.0/g/NBIRTH/huge", bytes(MIB))
+    tap.publish("spBv1.0/g/NBIRTH/large", bytes(MIB - 100))
+    await_states(world, agent.socket, {"g-large": "online"})
+
+    # The agent cannot read these before the last one is sent.
+    agent.freeze()
+    tap.publish("spBv1.0/g/NBIRTH/large", *[bytes(MIB - 100)] * 40)
+    tap.publish("spBv1.0/g/NDEATH/large", b"\b\0")
+    agent.thaw()
+    await_states(world, agent.socket, {"g-large": "offline"})
+    check(not agent.said("faster than"), "the births have filled the queue")
 
 
 class Unretained(Proxy):

@@ -58,6 +58,7 @@ void mqtt_connection_start(struct actor_transport *transport)
     if (retry_pace_max_ms(&transport->pace, false) > 0 && !transport->negotiation.wants_no_will) {
         params.timeout_s = MIN(params.timeout_s * SLOW_TIMEOUT_FACTOR, SLOW_TIMEOUT_MAX_S);
     }
+    params.takes_large_packets = transport->takes_large_packets;
     // A diagnosis costs as much traffic as the attempt.
     params.keeps_diagnosis = transport->slow_attempts % DIAGNOSIS_INTERVAL != 0;
     if (transport->pace.is_metered) {

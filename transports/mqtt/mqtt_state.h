@@ -132,7 +132,8 @@ struct actor_transport {
     struct mqtt_guard guard;
     struct tls_watch tls_watch;
     struct plain_config plain;
-    bool is_plain;    // see transports/plain.h
+    bool is_plain; // see transports/plain.h
+    bool takes_large_packets;
     unsigned unacked; // QoS 1 publishes of a plain connection that await their acknowledgement
     unsigned awaited; // the oldest of them, which were queued by `awaited_ns`
     int64_t awaited_ns;

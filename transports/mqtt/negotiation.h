@@ -28,9 +28,10 @@ struct mqtt_connect_params {
     bool retains; // the will is retained
     int qos;      // QoS of the will
     int keepalive_s;
-    int timeout_s;        // connect timeout
-    bool keeps_diagnosis; // a failure is assumed to have the same cause as the last one
-    char address[64];     // numeric; "": look the host up
+    int timeout_s;            // connect timeout
+    bool keeps_diagnosis;     // a failure is assumed to have the same cause as the last one
+    char address[64];         // numeric; "": look the host up
+    bool takes_large_packets; // up to MQTT_LARGE_PACKET_MAX
 };
 
 // The limits in a broker's CONNACK. MQTT 3.1.1 reports none.

@@ -22,6 +22,8 @@ enum {
     // The largest message accepted from the broker: 16 times the protocol's packet limit
     // (rule M2).
     MQTT_MESSAGE_MAX = 64 * 1024,
+    // The same for the messages of devices. Only the topic of a large one is queued.
+    MQTT_LARGE_PACKET_MAX = 1024 * 1024,
 };
 
 // Suffix of the topic for dummy requests, appended to the prefix. No node has this name, and no

@@ -12,7 +12,7 @@
 enum {
     UNSUBSCRIBE_MS = 1000, // after this time, the broker is assumed to ignore an UNSUBSCRIBE
     BEHIND_MS = 1000,      // a backlog counts for this long after it was seen
-    BACKLOG_BYTES = 2 * ACTOR_CLIENT_PAYLOAD_MAX, // unread in the socket; more than any message
+    BACKLOG_BYTES = 2 * ACTOR_CLIENT_PAYLOAD_MAX, // unread in the socket; more than any report
 };
 
 // --- Requests ------------------------------------------------------------------------------------

@@ -8,6 +8,7 @@
 #include "daemon/agent/events_link.h"
 #include "daemon/agent/file_wait.h"
 #include "daemon/agent/uv_handle.h"
+#include "lib/private/agent_calls.h"
 #include "presence/state_topics.h"
 
 #include <inttypes.h>
@@ -102,8 +103,13 @@ static bool open_client(struct group_register *self)
     const char *const filters[] = {NULL}; // subscriptions.c adds them
     char suffix[16];
     snprintf(suffix, sizeof suffix, "r%08" PRIx32, fnv1a32_text(settings->name));
-    return actor_client_new(&self->client, self->link, suffix, filters, on_client, self) ==
-           ACTOR_OK;
+    if (actor_client_new(&self->client, self->link, suffix, filters, on_client, self) != ACTOR_OK) {
+        return false;
+    }
+    if (settings->watches.count > 0) {
+        client_serve_watches(self->client);
+    }
+    return true;
 }
 
 static void close_client(struct group_register *self)

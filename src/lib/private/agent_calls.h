@@ -8,6 +8,7 @@
 
 struct actor;
 struct actor_link;
+struct actor_client;
 struct actor_link_config;
 
 // Makes a link without a key limit its presence record as if it had one (rule K6).
@@ -30,5 +31,9 @@ void link_set_away(struct actor_link *link, int64_t away_ns);
 // Whether the transport has reported the node's presence record on this connection, and still holds
 // it. The record may be that of a dead node, and is not authenticated.
 bool link_has_record(struct actor_link *link, const char *node);
+
+// Prepares a new client for the messages of devices, before its link's loop runs again. The client
+// then receives packets of up to 1 MiB, and reconnects as quickly as an urgent link.
+void client_serve_watches(struct actor_client *client);
 
 #endif
