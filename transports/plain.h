@@ -51,6 +51,8 @@ struct actor_plain_ops {
     void (*test_login)(struct actor_transport *connection);
     // Asks the broker for packets of up to 1 MiB instead of 64 KiB. Call right after open().
     void (*take_large_packets)(struct actor_transport *connection);
+    // Reconnects without the delay that short-lived connections have earned. Call from down().
+    void (*excuse_loss)(struct actor_transport *connection);
 };
 
 #endif

@@ -203,6 +203,12 @@ void client_serve_watches(struct actor_client *client)
     transport_slot_set_pace(&client->slot, &client->link->config, true);
 }
 
+void client_excuse_loss(struct actor_client *client)
+{
+    LINK_LOCK_SCOPE(client->link);
+    client->slot.info->plain->excuse_loss(client->slot.transport);
+}
+
 int actor_client_publish(struct actor_client *client, const char *topic, const void *payload,
                          size_t len, unsigned flags)
 {

@@ -9,7 +9,7 @@ import threading
 from mqtt import packet
 
 PUBLISH, SUBSCRIBE, QUOTA_EXCEEDED = 3, 8, b"\x97"
-PASS, REFUSE, DROP, CLOSE = "pass", "refuse", "drop", "close"
+PASS, REFUSE, DROP, CLOSE, REFUSE_AND_CLOSE = "pass", "refuse", "drop", "close", "refuse and close"
 
 
 def packets(source):
@@ -33,7 +33,7 @@ def request_of(first, body):
 
 
 class PolicyRelay:
-    """`policy(connection, kind, topic)` returns PASS, REFUSE, DROP or CLOSE, and may be replaced at any time."""
+    """`policy(connection, kind, topic)` returns PASS or another outcome, and may be replaced at any time."""
 
     def __init__(self, world):
         self.policy, self.port = lambda *_: PASS, world.broker.port
@@ -66,12 +66,12 @@ class PolicyRelay:
                 if source is client and first >> 4 in (PUBLISH, SUBSCRIBE):
                     topic, refusal = request_of(first, body)
                     outcome = self.policy(client, first >> 4, topic)
-                if outcome == CLOSE:
-                    break
                 with lock:
                     if outcome == PASS:
                         sink.sendall(packet(first, body))
-                    elif outcome == REFUSE:
+                    elif outcome in (REFUSE, REFUSE_AND_CLOSE):
                         client.sendall(refusal)
+                if outcome in (CLOSE, REFUSE_AND_CLOSE):
+                    break
         with contextlib.suppress(OSError):
             sink.shutdown(socket.SHUT_RDWR)

@@ -13,7 +13,7 @@ from case_records import NO_RETAINED
 from cases import case
 from clock import check, now, wait_until
 from ctl import ask, ctl
-from policy_relay import CLOSE, PASS, REFUSE, SUBSCRIBE, PolicyRelay
+from policy_relay import CLOSE, PASS, REFUSE, REFUSE_AND_CLOSE, SUBSCRIBE, PolicyRelay
 from processes import ACTORD, free_port
 from proxy import Proxy
 from subscriber import Subscriber, stored_agent
@@ -334,6 +334,27 @@ def watch_outlasts_disconnections(world):
     retain(topic.tap, {"y/status": "offline"})
     topic.expect("leave", "y", 20)
     check(filters.count("x/status") == 1, f"the agent provokes the broker again: {filters}")
+
+
+@case(seconds=15, timing=TOLERANT, long_lease=True)
+def watch_auto_gets_past_denied_filters(world):
+    """A broker disconnects for each family but one, with or without a refusal. Each filter is tried only once."""
+    world.start_broker()
+    relay, denied = PolicyRelay(world), []
+
+    def policy(_connection, kind, name):
+        if kind != SUBSCRIBE or name.startswith(("actor/", "wled/")):
+            return PASS
+        denied.append(name)
+        return CLOSE if len(denied) % 2 else REFUSE_AND_CLOSE
+
+    relay.policy = policy
+    retain(world.tap("none"), {"wled/stairs/status": "online"})
+    agent = stored_agent(world, "a", "--watch", "auto", url=relay.url)
+    await_states(world, agent.socket, {"stairs": "online"})
+    filters = {watch["topic"] for watch in ask(agent, "stations", "--watches")["watches"]} - {"wled/+/status"}
+    world.wait("a request for each filter", 10, lambda: filters == set(denied))
+    check(len(denied) == len(filters) and not agent.said("backing off"), f"{denied}, {agent.log}")
 
 
 def await_stored(world, name, text):

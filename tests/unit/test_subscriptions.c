@@ -110,5 +110,49 @@ TEST(optional_filter_that_ends_the_connection_waits_1_to_32_hours)
         await_requests("a");
         receive(ACTOR_CLIENT_SUBSCRIBED, "a");
         ck_assert_int_eq(await_requests("o") / HOUR_NS, i == 2);
+        ck_assert_int_eq(set.explains_loss, i == 2);
     }
+}
+
+TEST(required_filter_explains_no_loss)
+{
+    ck_assert(subscriptions_add(&set, "a", false));
+    reconnect();
+    await_requests("a");
+    reconnect();
+    ck_assert(!set.explains_loss);
+    await_requests("a");
+    receive(ACTOR_CLIENT_REFUSED, "a");
+    reconnect();
+    ck_assert(!set.explains_loss && await_requests("a") == 0);
+}
+
+TEST(loss_after_a_refusal_spares_the_next_filter)
+{
+    ck_assert(subscriptions_add(&set, "o", true) && subscriptions_add(&set, "p", true));
+    reconnect();
+    await_requests("o");
+    receive(ACTOR_CLIENT_REFUSED, "o");
+    await_requests("p");
+    reconnect();
+    ck_assert(set.explains_loss);
+    ck_assert_int_eq(await_requests("p"), 0);
+    receive(ACTOR_CLIENT_SUBSCRIBED, "p");
+    ck_assert_int_eq(await_requests("o"), HOUR_NS);
+}
+
+TEST(refusal_explains_no_loss_after_a_grant_or_a_second, .loops = 2)
+{
+    ck_assert(subscriptions_add(&set, "o", true) && subscriptions_add(&set, "p", true));
+    reconnect();
+    await_requests("o");
+    receive(ACTOR_CLIENT_REFUSED, "o");
+    if (_i == 0) {
+        await_requests("p");
+        receive(ACTOR_CLIENT_SUBSCRIBED, "p");
+    } else {
+        now_ns += NS_PER_S;
+    }
+    reconnect();
+    ck_assert(!set.explains_loss);
 }

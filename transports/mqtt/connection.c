@@ -488,6 +488,14 @@ void mqtt_connection_lost(struct actor_transport *transport, const struct mqtt_i
     host_report_down(&transport->config, &transport->reported, reason);
 }
 
+void mqtt_connection_excuse_loss(struct actor_transport *transport)
+{
+    if (transport->state == WAITING || transport->state == PROBING) {
+        forget_flapping(transport);
+        mqtt_connection_set_state(transport, WAITING, jitter_around_ms(RETRY_FIRST_MS));
+    }
+}
+
 struct topic *mqtt_find_topic(const struct actor_transport *transport, const char *text)
 {
     const char *prefix = transport->config.prefix;

@@ -16,8 +16,9 @@ void mqtt_connection_start(struct actor_transport *transport);
 void mqtt_connection_retry_now(struct actor_transport *transport, bool has_changed);
 void mqtt_connection_set_pace(struct actor_transport *transport, bool is_metered, bool is_urgent);
 
-// Implements limit_retries() of actor_plain_ops.
+// These implement limit_retries() and excuse_loss() of actor_plain_ops.
 void mqtt_connection_limit_retries(struct actor_transport *transport, int64_t delay_ns);
+void mqtt_connection_excuse_loss(struct actor_transport *transport);
 
 // Records whether the subscription to `topic` is known to deliver messages, and updates the count
 // of topics for which that is still unknown.

@@ -3,6 +3,7 @@
 #include "group_register.h"
 
 #include "daemon/register/store/register_text.h"
+#include "lib/private/agent_calls.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -239,6 +240,11 @@ void station_driver_event(struct group_register *self, const struct actor_client
     update_facts(self);
     const struct subscription *answered =
         subscriptions_event(&self->subscriptions, event, self->station_register.now.ns);
+    // Rule R15: a backoff for each denied filter of `auto` would add up to minutes.
+    if (event->type == ACTOR_CLIENT_DOWN && self->subscriptions.explains_loss) {
+        client_excuse_loss(self->client);
+    }
+
     if (event->type == ACTOR_CLIENT_MESSAGE) {
         error = on_message(self, event);
     } else if (event->is_subscription) {

@@ -36,4 +36,8 @@ bool link_has_record(struct actor_link *link, const char *node);
 // then receives packets of up to 1 MiB, and reconnects as quickly as an urgent link.
 void client_serve_watches(struct actor_client *client);
 
+// Call at ACTOR_CLIENT_DOWN if a request has caused the loss, and will not be repeated soon. The
+// client then reconnects without a backoff.
+void client_excuse_loss(struct actor_client *client);
+
 #endif

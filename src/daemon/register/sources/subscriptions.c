@@ -11,6 +11,7 @@
 
 enum {
     ANSWER_S = 10,
+    CLOSE_MS = 1000, // for a broker to end the connection after its refusal
     PAUSE_FIRST_MS = 250,
     PAUSE_MAX_MS = 5000,
     OPTIONAL_PAUSE_MAX_MS = 3600000,
@@ -84,17 +85,42 @@ static void fail(struct subscription *each, const char *reason, int64_t now_ns)
     snprintf(each->reason, sizeof each->reason, "%s", reason);
 }
 
-static void on_down(struct subscription *each, int64_t now_ns)
+// Returns the optional filter whose request may have ended the connection, or NULL.
+static struct subscription *find_suspect(const struct subscriptions *set, int64_t now_ns)
 {
-    // Some brokers deny a filter by disconnecting, which an optional one must not cause often.
-    if (each->is_optional && each->state == FILTER_REQUESTED) {
-        const bool is_suspect = !each->was_granted;
-        fail(each, "(it disconnects)", now_ns);
-        if (is_suspect) {
-            each->due_ns = now_ns + (OPTIONAL_PAUSE_MAX_MS * NS_PER_MS << each->losses);
-            each->losses = MIN(each->losses + 1, LOSSES_MAX);
+    // RabbitMQ refuses first and then disconnects, when the next filter may already be requested.
+    if (now_ns < set->refused_until_ns) {
+        return &set->all[set->refused];
+    }
+    for (size_t i = 0; i < set->count; i++) {
+        if (set->all[i].is_optional && set->all[i].state == FILTER_REQUESTED) {
+            return &set->all[i];
         }
-    } else if (!each->is_optional || each->state == FILTER_GRANTED) {
+    }
+    return NULL;
+}
+
+static void on_down(struct subscriptions *set, int64_t now_ns)
+{
+    struct subscription *suspect = find_suspect(set, now_ns);
+    set->is_up = false;
+    set->refused_until_ns = 0;
+    set->explains_loss = suspect != NULL && !suspect->was_granted;
+    if (suspect != NULL) {
+        fail(suspect, "(it disconnects)", now_ns);
+    }
+    // Some brokers deny a filter by disconnecting, which an optional one must not cause often.
+    if (set->explains_loss) {
+        suspect->due_ns = now_ns + (OPTIONAL_PAUSE_MAX_MS * NS_PER_MS << suspect->losses);
+        suspect->losses = MIN(suspect->losses + 1, LOSSES_MAX);
+    }
+
+    for (size_t i = 0; i < set->count; i++) {
+        struct subscription *each = &set->all[i];
+        // An optional filter's pause outlasts the connection.
+        if (each->is_optional && each->state == FILTER_WANTED) {
+            continue;
+        }
         each->state = FILTER_WANTED;
         each->is_late = false;
         each->due_ns = 0;
@@ -108,16 +134,14 @@ const struct subscription *subscriptions_event(struct subscriptions *set,
     if (event->type == ACTOR_CLIENT_UP) {
         set->is_up = true;
     } else if (event->type == ACTOR_CLIENT_DOWN) {
-        set->is_up = false;
-        for (size_t i = 0; i < set->count; i++) {
-            on_down(&set->all[i], now_ns);
-        }
+        on_down(set, now_ns);
     }
     struct subscription *answered =
         event->is_subscription ? subscriptions_find(set, event->topic) : NULL;
     if (answered == NULL) {
         return NULL;
     }
+    set->refused_until_ns = 0;
     if (event->type == ACTOR_CLIENT_SUBSCRIBED) {
         // Others may request a granted filter again, and that grant ends no interruption.
         if (answered->state == FILTER_GRANTED) {
@@ -129,6 +153,10 @@ const struct subscription *subscriptions_event(struct subscriptions *set,
     } else {
         const char *code = strrchr(event->reason, '('); // the text before it repeats the filter
         fail(answered, code != NULL ? code : "(refused)", now_ns);
+        if (answered->is_optional) {
+            set->refused = (size_t)(answered - set->all);
+            set->refused_until_ns = now_ns + CLOSE_MS * NS_PER_MS;
+        }
     }
     return answered;
 }
