@@ -94,7 +94,7 @@ static void feed_watch(struct station_register *stations, const char *name, cons
     watched.watch = watches_find(watched.watches, watched.topic);
     watched.payload = payload;
     watched.len = (size_t)(line + len - payload);
-    watched.word = watch_read_word(watched.watch, payload, watched.len);
+    watched.word = watch_read_word(watched.watch, watched.topic, payload, watched.len);
     uint64_t bd_seq;
     sparkplug_read_bd_seq(line, len, &bd_seq); // without the topic that would lead there
     struct watch_reading reading;

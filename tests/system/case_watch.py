@@ -128,7 +128,7 @@ def watch_knows_the_usual_words(world):
     """Each word of the manual counts. Another payload is logged and shown, and an empty one removes the name."""
     world.start_broker()
     agent, tap = start_recipe(world, "gateways", manual.block("devices-topic")), world.tap("none")
-    lines = re.findall(r"^\| (online|asleep|offline) \|(.*)", PAGE.read_text(), re.MULTILINE)
+    lines = re.findall(r"^\| (online|asleep|offline)[^|]* \|(.*)", PAGE.read_text(), re.MULTILINE)
     states = {word: state for state, line in lines for word in re.findall("`(.+?)`", line)}
     retain(tap, {f"home/{word}/LWT": word.title() for word in states} | {"home/odd/LWT": "Offline"})
     retain(tap, {"home/odd/LWT": "\x1b[2Jgone"})

@@ -257,13 +257,25 @@ static const struct {
     {"{'topic':'+/s','offline':'','online':'*'}", "", NAME_OFFLINE},
     {"esphome", "{'state':'online'}", NAME_UNKNOWN},
     {"esphome", "sleeping", NAME_UNKNOWN},
+    // An end is a death only where it is about the connection.
+    {"+/LWT", "Stopped", NAME_OFFLINE},
+    {"+/availability", "'SHUTDOWN'", NAME_OFFLINE},
+    {"+/LWT", "{'status':'not_running'}", NAME_OFFLINE},
+    {"+/s", "{'connection':'stopped','status':'ready'}", NAME_OFFLINE},
+    {"+/LWT", "{'state':'stopped','status':'online'}", NAME_ONLINE},
+    {"+/s", "{'alive':'stopped','connection':'up'}", NAME_ONLINE},
+    {"+/state", "stopped", NAME_UNKNOWN},
+    {"+/status", "{'state':'stopped'}", NAME_UNKNOWN},
+    {"{'topic':'+/LWT','online':'stopped'}", "stopped", NAME_ONLINE},
+    {"{'topic':'+/LWT','offline':'weg'}", "stopped", NAME_UNKNOWN},
 };
 
 TEST(payload_has_its_word, .loops = COUNT(words))
 {
     const struct text payload = quoted(words[_i].payload);
     add(words[_i].section);
-    ck_assert_int_eq(watch_read_word(watches.all, payload.bytes, strlen(payload.bytes)),
+    const char *topic = watches.all->topic; // only its last level matters
+    ck_assert_int_eq(watch_read_word(watches.all, topic, payload.bytes, strlen(payload.bytes)),
                      words[_i].word);
 }
 
@@ -271,10 +283,10 @@ TEST(only_the_star_matches_what_is_no_text)
 {
     add("+/s");
     add("{'topic':'+/b','online':'*'}");
-    ck_assert_int_eq(watch_read_word(&watches.all[0], "0\0", 2), NAME_OFFLINE);
-    ck_assert_int_eq(watch_read_word(&watches.all[0], "0\0x", 3), NAME_UNKNOWN);
-    ck_assert_int_eq(watch_read_word(&watches.all[0], NULL, 1 << 20), NAME_UNKNOWN);
-    ck_assert_int_eq(watch_read_word(&watches.all[1], NULL, 1 << 20), NAME_ONLINE);
+    ck_assert_int_eq(watch_read_word(&watches.all[0], "x/s", "0\0", 2), NAME_OFFLINE);
+    ck_assert_int_eq(watch_read_word(&watches.all[0], "x/s", "0\0x", 3), NAME_UNKNOWN);
+    ck_assert_int_eq(watch_read_word(&watches.all[0], "x/s", NULL, 1 << 20), NAME_UNKNOWN);
+    ck_assert_int_eq(watch_read_word(&watches.all[1], "x/b", NULL, 1 << 20), NAME_ONLINE);
 }
 
 TEST(bd_seq_is_found_among_other_fields)
@@ -330,7 +342,7 @@ static void receive(const char *topic, const char *payload, bool is_retained)
                                     .topic = topic,
                                     .payload = payload,
                                     .len = strlen(payload),
-                                    .word = watch_read_word(watch, payload, strlen(payload)),
+                                    .word = watch_read_word(watch, topic, payload, strlen(payload)),
                                     .is_retained = is_retained,
                                     .now_ms = stations.now.ms,
                                     .entry = device()};
@@ -411,10 +423,10 @@ static const struct {
     {{"+/s", TIMED}, "x/t=5 x/s=hello 1 30", NAME_OFFLINE},
     {{"+/s", TIMED}, "x/t=5 x/s=1 1 30 ! x/s:1 x/t:5 2", NAME_OFFLINE},
     // On a topic for the connection, it lists no new name, unless a timeout would end that name.
-    {{"+/LWT"}, "x/LWT:stopped x/LWT=stopped 2", NAME_UNKNOWN},
-    {{"+/#"}, "x/online:stopped 2", NAME_UNKNOWN},
+    {{"+/LWT"}, "x/LWT:weg x/LWT=weg 2", NAME_UNKNOWN},
+    {{"+/#"}, "x/online:weg 2", NAME_UNKNOWN},
     {{"+/LWT"}, "x/LWT=0 2 x/LWT=192.0.2.7 2", NAME_ONLINE},
-    {{"+/LWT"}, "x/LWT=0 2 x/LWT= 1 x/LWT=stopped 2", NAME_FORGOTTEN},
+    {{"+/LWT"}, "x/LWT=0 2 x/LWT= 1 x/LWT=weg 2", NAME_FORGOTTEN},
     {{PERIODIC}, "x/online=12h00 2", NAME_ONLINE},
     // A retained word that has outlasted a will is stale until the next live message.
     {{"+/s"}, "x/s=1 1 x/s=0 x/s:1 2 ! x/s:1 60", NAME_OFFLINE},
@@ -476,6 +488,9 @@ static const struct {
     {{PERIODIC}, "x/t=5 20 x/t=dead 4", NAME_OFFLINE},
     {{SLEEPER}, "x/t=5 30 x/t={'_type':'lwt'} 2", NAME_OFFLINE},
     {{"+/#"}, "x/s=lost 2 x/online=false 2", NAME_OFFLINE},
+    {{PERIODIC}, "x/t=5 20 x/LWT=stopped 4", NAME_OFFLINE},
+    {{PERIODIC}, "x/t=5 20 x/t={'connection':'closed'} 4", NAME_OFFLINE},
+    {{PERIODIC}, "x/t=5 20 x/state=stopped 4", NAME_ONLINE},
     {{PERIODIC}, "x/t=dead 60", NAME_UNKNOWN},
     {{PERIODIC}, "x/t:dead 60", NAME_OFFLINE},
     {{PERIODIC}, "x/t=5 20 ! x/t:dead 60 x/t:dead 2", NAME_OFFLINE},

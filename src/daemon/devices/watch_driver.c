@@ -145,12 +145,13 @@ const char *watch_driver_message(struct group_register *self,
     const bool has_name =
         watch_name(watch, event->topic, text) && register_parse_name(text, strlen(text), name);
     const struct register_entry *known = has_name ? register_find(names, name) : NULL;
+    const enum name_state word = watch_read_word(watch, event->topic, event->payload, event->len);
     const struct watched watched = {.watches = watches_of(self),
                                     .watch = watch,
                                     .topic = event->topic,
                                     .payload = event->payload,
                                     .len = event->len,
-                                    .word = watch_read_word(watch, event->payload, event->len),
+                                    .word = word,
                                     .is_retained = event->is_retained,
                                     .now_ms = self->station_register.now.ms,
                                     .entry = known};

@@ -25,6 +25,13 @@ static const struct vocabulary state_words = {
           "unreachable", "disconnected", "not connected", "unconnected", "connection lost",
           "connection broken", "lost", "lwt")};
 
+// These count only where they are about the connection, since a player that has stopped is alive.
+static const struct vocabulary end_words = {
+    no_words, no_words,
+    WORDS("stopped", "stopping", "shut down", "shutting down", "halted", "exited", "terminated",
+          "crashed", "killed", "died", "closed", "not running", "not ready", "not alive",
+          "not reachable", "not online")};
+
 // Among readings, only words that no sensor measures are safe.
 static const struct vocabulary safe_words = {WORDS("online", "ready", "connected"), no_words,
                                              WORDS("offline", "lost", "disconnected")};
@@ -144,7 +151,30 @@ static struct vocabulary remaining(const struct watch *watch, struct vocabulary 
     return usual;
 }
 
-static enum name_state look_up_usual(const struct watch *watch, const char *text, json_t *json)
+// Returns the word at a connection key. `ends` counts only if `words` has none.
+static enum name_state look_up_connection(const struct vocabulary *words,
+                                          const struct vocabulary *ends, json_t *json)
+{
+    const enum name_state state = look_up_keys(words, connection_keys, json);
+    return state != NAME_UNKNOWN ? state : look_up_keys(ends, connection_keys, json);
+}
+
+// Reads a payload that is expected to name a state.
+static enum name_state look_up_state(struct vocabulary words, struct vocabulary ends,
+                                     const char *topic, const char *text, json_t *json)
+{
+    enum name_state state = look_up_connection(&words, &ends, json);
+    if (state == NAME_UNKNOWN) {
+        state = look_up_payload(&words, text, json);
+    }
+    if (state == NAME_UNKNOWN && watch_is_connection_topic(topic)) {
+        state = look_up_payload(&ends, text, json);
+    }
+    return state;
+}
+
+static enum name_state look_up_usual(const struct watch *watch, const char *topic, const char *text,
+                                     json_t *json)
 {
     struct vocabulary words = remaining(watch, safe_json_words);
     const enum name_state state = look_up_value(&words, json_object_get(json, "state"));
@@ -152,8 +182,8 @@ static enum name_state look_up_usual(const struct watch *watch, const char *text
         return state;
     }
     if (watch_has_state_topic(watch)) {
-        words = remaining(watch, state_words);
-        return look_up_payload(&words, text, json);
+        return look_up_state(remaining(watch, state_words), remaining(watch, end_words), topic,
+                             text, json);
     }
     words = remaining(watch, safe_words);
     return look_up(&words, text);
@@ -208,7 +238,8 @@ enum name_state watch_fixed_word(const struct watch *watch)
     return look_up(&own, "*");
 }
 
-enum name_state watch_read_word(const struct watch *watch, const char *payload, size_t len)
+enum name_state watch_read_word(const struct watch *watch, const char *topic, const char *payload,
+                                size_t len)
 {
     const struct vocabulary own = own_words(watch);
     char text[WATCH_PAYLOAD_MAX_BYTES + 1];
@@ -230,7 +261,7 @@ enum name_state watch_read_word(const struct watch *watch, const char *payload, 
         state = look_up(&own, "*");
     }
     if (state == NAME_UNKNOWN) {
-        state = look_up_usual(watch, text, json);
+        state = look_up_usual(watch, topic, text, json);
     }
     json_decref(json);
     return state;
@@ -268,9 +299,10 @@ bool watch_may_be_will(const struct watch *watch, const char *topic, const char 
         return false;
     }
     json_t *json = may_be_json(watch, text) ? parse(text) : NULL;
-    enum name_state state = look_up_keys(&state_words, connection_keys, json);
+    enum name_state state = look_up_connection(&state_words, &end_words, json);
     if (state == NAME_UNKNOWN) {
-        state = look_up_payload(is_about_connection ? &state_words : &doubtful_words, text, json);
+        const struct vocabulary words = is_about_connection ? state_words : doubtful_words;
+        state = look_up_state(words, end_words, topic, text, json);
     }
     json_decref(json);
     return state == NAME_OFFLINE;

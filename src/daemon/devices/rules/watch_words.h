@@ -10,7 +10,8 @@ enum { WATCH_PAYLOAD_MAX_BYTES = 16384 };
 
 // Returns online, asleep or offline for a word, forgotten for a payload that only clears its topic,
 // and unknown for any other. A payload that is too large is not read, and may be NULL.
-enum name_state watch_read_word(const struct watch *watch, const char *payload, size_t len);
+enum name_state watch_read_word(const struct watch *watch, const char *topic, const char *payload,
+                                size_t len);
 
 // Whether a payload among readings, which is none of the watch's words, still speaks of a death.
 bool watch_may_be_will(const struct watch *watch, const char *topic, const char *payload,
