@@ -257,6 +257,15 @@ static const struct {
     {"{'topic':'+/s','offline':'','online':'*'}", "", NAME_OFFLINE},
     {"esphome", "{'state':'online'}", NAME_UNKNOWN},
     {"esphome", "sleeping", NAME_UNKNOWN},
+    // Jansson alone would reject these.
+    {"+/s", "{'ssid':'a\\u0000b','online':false}", NAME_OFFLINE},
+    {"+/s", "{'\\u0000':1,'state':'offline\\u0000'}", NAME_OFFLINE},
+    {"+/#", "{'name':'\\ud83d','\\uDE00\\ud83dx':0,'state':'offline'}", NAME_OFFLINE},
+    {"zigbee2mqtt", "{'room':'K\xfc','state':'offline'}", NAME_OFFLINE},
+    {"+/s", "{'path':'c:\\\\u0000','online':false}", NAME_OFFLINE},
+    {"{'topic':'+/s','offline':'\xf0\x9f\x92\x80'}", "'\\ud83d\\udc80'", NAME_OFFLINE},
+    {"+/s", "{'value':'0\xb0'}", NAME_UNKNOWN},
+    {"+/s", "{'online':false,'a':'\\ud8", NAME_UNKNOWN},
     // An end is a death only where it is about the connection.
     {"+/LWT", "Stopped", NAME_OFFLINE},
     {"+/availability", "'SHUTDOWN'", NAME_OFFLINE},
@@ -482,6 +491,9 @@ static const struct {
     {{BIRTH, DEATH}, AWS(b, 8) AWS(b, 0) AWS(d, 0) "2", NAME_OFFLINE},
     {{BIRTH, DEATH}, AWS(b, 8) "! " AWS(d, 0) "2", NAME_OFFLINE},
     {{BIRTH, DEATH}, AWS(b, 8) AWS(d, -1) "2", NAME_OFFLINE},
+    {{BIRTH, DEATH},
+     AWS(b, 8) "x/d={'sessionIdentifier':'\\ud83d','versionNumber':6} 2",
+     NAME_ONLINE},
     {{BIRTH, DEATH}, "x/b={'versionNumber':8} x/d={'versionNumber':6} 2", NAME_OFFLINE},
     // What may be a will neither renews nor revives.
     {{PERIODIC}, "x/t=5 20 x/t=dead 2", NAME_ONLINE},

@@ -4,6 +4,7 @@
 #include "base/util/time_units.h"
 #include "sparkplug.h"
 #include "watch_families.h"
+#include "watch_json.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -343,11 +344,11 @@ static uint32_t version_of(const struct watched *w)
         return 0;
     }
     // The session tells such an event from a message with the version of some firmware.
-    json_t *event = json_loadb(w->payload, w->len, 0, NULL);
+    json_t *event = watch_json_parse(w->payload, w->len);
     const char *session;
-    json_int_t version;
+    double version;
     const int error =
-        json_unpack(event, "{sI ss}", "versionNumber", &version, "sessionIdentifier", &session);
+        json_unpack(event, "{sf ss}", "versionNumber", &version, "sessionIdentifier", &session);
     json_decref(event);
     return error == 0 && version >= 0 && version < UINT32_MAX ? (uint32_t)version + 1 : 0;
 }

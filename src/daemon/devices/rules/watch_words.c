@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "watch_words.h"
 
+#include "watch_json.h"
+
 #include <ctype.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -214,11 +216,6 @@ static bool may_be_json(const struct watch *watch, const char *text)
     return !watch->has_bare_words && (text[0] == '{' || text[0] == '"');
 }
 
-static json_t *parse(const char *text)
-{
-    return json_loads(text, JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL, NULL);
-}
-
 // Most messages are readings, and parsing them would be most of the agent's work.
 static bool may_have_json_word(const struct watch *watch, const char *text)
 {
@@ -254,7 +251,7 @@ enum name_state watch_read_word(const struct watch *watch, const char *topic, co
     }
     json_t *json = NULL;
     if (may_have_json_word(watch, text)) {
-        json = parse(text);
+        json = watch_json_parse(text, strlen(text));
     }
     enum name_state state = has_own_words(watch) ? look_up_payload(&own, text, json) : NAME_UNKNOWN;
     if (state == NAME_UNKNOWN) {
@@ -298,7 +295,7 @@ bool watch_may_be_will(const struct watch *watch, const char *topic, const char 
     if (!is_about_connection && !may_mention_connection(text)) {
         return false;
     }
-    json_t *json = may_be_json(watch, text) ? parse(text) : NULL;
+    json_t *json = may_be_json(watch, text) ? watch_json_parse(text, strlen(text)) : NULL;
     enum name_state state = look_up_connection(&state_words, &end_words, json);
     if (state == NAME_UNKNOWN) {
         const struct vocabulary words = is_about_connection ? state_words : doubtful_words;

@@ -6,8 +6,6 @@
 #include "presence/register.h"
 #include "watch_spec.h"
 
-enum { WATCH_PAYLOAD_MAX_BYTES = 16384 };
-
 // Returns online, asleep or offline for a word, forgotten for a payload that only clears its topic,
 // and unknown for any other. A payload that is too large is not read, and may be NULL.
 enum name_state watch_read_word(const struct watch *watch, const char *topic, const char *payload,
