@@ -3,9 +3,9 @@
 //
 //     cc shards.c $(pkg-config --cflags --libs asyncactor) -o shards && ./shards my-name
 //
-// The work shares the library's thread, so a shard never moves during a poll. Work in other threads
-// needs actor_retain_shards(). If it stops slowly, or the gap is longer than the default, call
-// actor_set_shards(actor, NULL) and release the last shard before the shutdown.
+// A shard never moves during a poll that actor_shard_may_act() has allowed, even in another thread.
+// Work without such steps needs actor_retain_shards(). If it stops slowly, or the gap exceeds the
+// default, call actor_set_shards(actor, NULL) and release the last shard before the shutdown.
 #include <asyncactor/sharding.h>
 
 #include <poll.h>

@@ -26,17 +26,19 @@ int actor_set_shards(struct actor *actor, const char *layout);
 // Returns NULL if `layout` is valid, else a static message. Sets `*count`, unless that is NULL.
 const char *actor_shards_check(const char *layout, uint32_t *count);
 
-// By default, another node may start a shard as soon as the callback for ACTOR_EVENT_UNSHARD has
-// returned. With `retain`, the shard stays with this node until actor_release_shard(), or until the
-// last reported `until_ns` passes. Use this unless the work stops inside the callback.
-// actor_release_shard() has no effect before that event, and returns ACTOR_EINVAL for an unknown
-// shard.
+// By default, another node may start a shard once the callback for ACTOR_EVENT_UNSHARD has
+// returned, and the longest step that actor_shard_may_act() has ever allowed has passed. In a move,
+// the event comes that much earlier, by at most a gap. With `retain`, the shard instead stays with
+// this node until actor_release_shard(), or until the last reported `until_ns` passes. Use this for
+// work that has no short steps. actor_release_shard() has no effect before that event, and returns
+// ACTOR_EINVAL for an unknown shard.
 int actor_retain_shards(struct actor *actor, bool retain);
 int actor_release_shard(struct actor *actor, uint32_t shard);
 
 // actor_shard_until() returns when this node's right to work on the shard expires unless renewed,
 // or 0 if it has none. actor_shard_may_act() returns whether that right lasts for `for_ns` more.
-// Any thread may call these two, and they take no lock.
+// If so, no other node starts the shard in that time, unless this program releases it. Any thread
+// may call these two, and they take no lock.
 int64_t actor_shard_until(const struct actor *actor, uint32_t shard);
 bool actor_shard_may_act(const struct actor *actor, uint32_t shard, int64_t for_ns);
 

@@ -445,6 +445,9 @@ static const struct field shards_fields[] = {
     OF_SHARDS(report.until_ns, AS_SIGNED, 0),
     OF_SHARDS(records.count, AS_NUMBER, SHARD_RECORDS_MAX),
 };
+// This field follows the shards only if it is not 0, so that other checkpoints keep their format.
+static const struct field step_fields[] = {
+    ONE(struct shards, step_ns, AS_NUMBER, LEASE_MAX_MS *NS_PER_MS, 0)};
 static const struct field shard_fields[] = {
     OF_SHARD(listed_ns, AS_SIGNED), OF_SHARD(epoch, AS_SIGNED),
     OF_SHARD(taker, AS_NUMBER),     ONE(struct shard, asked_ns, AS_SIGNED, 0, 0),
@@ -690,6 +693,10 @@ static void copy_shards(struct out *out, struct in *in, struct shards *s)
         copy_fields(out, in, &s->records.items[i], TABLE(record_fields));
         copy_set(out, in, &s->records.items[i].owns, SHARDS_MAX);
         copy_set(out, in, &s->records.items[i].wants, SHARDS_MAX);
+    }
+    bool has_step = out != NULL ? s->step_ns > 0 : in->at != in->end;
+    if (has_step) {
+        copy_fields(out, in, s, TABLE(step_fields));
     }
 }
 

@@ -101,6 +101,10 @@ int actor_retain_shards(struct actor *actor, bool retain)
         return ACTOR_EINVAL;
     }
     LINK_LOCK_SCOPE(actor->link);
+    // A program that stops retaining releases all steps that it was allowed until now.
+    if (actor->retains_shards && !retain && actor->shards != NULL) {
+        atomic_store(&actor->shards->step_ns, 0);
+    }
     actor->retains_shards = retain;
     if (actor->shards != NULL) {
         group_request(actor, REQUEST_SHARDS);
@@ -129,14 +133,25 @@ int64_t actor_shard_until(const struct actor *actor, uint32_t shard)
         return 0;
     }
     int64_t until_ns = atomic_load_explicit(&shards->until_ns, memory_order_acquire);
-    uint64_t word = atomic_load_explicit(&shards->working[shard / 64], memory_order_relaxed);
+    uint64_t word = atomic_load(&shards->working[shard / 64]);
     return (word >> shard % 64 & 1) != 0 && clock_boottime_ns() < until_ns ? until_ns : 0;
+}
+
+static bool has_time_for(const struct actor *actor, uint32_t shard, int64_t for_ns)
+{
+    int64_t until_ns = actor_shard_until(actor, shard);
+    return for_ns >= 0 && for_ns < until_ns && clock_boottime_ns() < until_ns - for_ns;
 }
 
 bool actor_shard_may_act(const struct actor *actor, uint32_t shard, int64_t for_ns)
 {
-    int64_t until_ns = actor_shard_until(actor, shard);
-    return for_ns >= 0 && for_ns < until_ns && clock_boottime_ns() < until_ns - for_ns;
+    if (!has_time_for(actor, shard, for_ns)) {
+        return false;
+    }
+    group_shards_note_step(actor->shards, for_ns);
+
+    // The link's thread may have stopped the shard meanwhile, without knowing of this step.
+    return has_time_for(actor, shard, for_ns);
 }
 
 static const char *copy_name(char to[NAME_MAX_BYTES + 1], struct name name)

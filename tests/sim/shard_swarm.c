@@ -418,6 +418,10 @@ static struct shard_fleet_config draw_config(struct game *g, FILE *trace)
         config.world.late_ns = chance(g, 0.2) ? g->gap_ns / 10 : 0;
         config.world.duplicates = chance(g, 0.2) ? 0.1 : 0;
     }
+    if (config.stop_max_ns == 0 && !kind->has_commands && chance(g, 0.5)) {
+        // Where pauses are judged, the step must also fit into the lease after change_gap().
+        config.step_ns = kind->is_calm ? up_to_gaps(g, 1) / 2 : up_to_gaps(g, 2);
+    }
     return config;
 }
 

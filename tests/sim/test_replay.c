@@ -147,6 +147,7 @@ static void run_scenario(int turns)
     step((struct input){.type = INPUT_PEER_GONE, .peer = {name_of("b"), 9}}, NULL);
     step((struct input){.type = INPUT_LOST, .sent_ns = 1234}, NULL);
     step((struct input){.type = INPUT_STATED_LEASE, .span_ns = 20 * NS_PER_S}, NULL);
+    step((struct input){.type = INPUT_SHARD_STEP, .span_ns = 2 * NS_PER_S}, NULL);
     step((struct input){.type = INPUT_DRAINED}, NULL);
     advance(30 * NS_PER_S);
     step((struct input){.type = INPUT_LINK_DOWN}, NULL);
@@ -212,6 +213,7 @@ TEST(replay_reaches_the_recorded_decisions)
     ck_assert_ptr_nonnull(strstr(output, "m in group g: "));
     ck_assert_ptr_nonnull(strstr(output, " < lost sent_ns=1234\n"));
     ck_assert_ptr_nonnull(strstr(output, " < stated-lease span_ns=20000000000\n"));
+    ck_assert_ptr_nonnull(strstr(output, " < shard-step span_ns=2000000000\n"));
     ck_assert_ptr_nonnull(strstr(output, " < b ping b a\n"));
     ck_assert_ptr_nonnull(strstr(output, " tag slot="));
 }

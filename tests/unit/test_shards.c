@@ -409,6 +409,82 @@ TEST(shard_is_released_after_its_work_has_stopped)
     SEES("8.000 > shards owns 0-1 3");
 }
 
+static void work_in_steps(double step_s)
+{
+    take_input(s, (struct input){.type = INPUT_SHARDS, .shards = {4, 4, true, false}});
+    take_input(s, (struct input){.type = INPUT_SHARD_STEP, .span_ns = llround(step_s * 1e9)});
+}
+
+static const struct {
+    double step_s;
+    const char *stop, *release;
+} moves[] = {
+    {0, "7.500 shards stop 2-3 handover", "7.500 > shards owns 0-1"},
+    {1, "6.500 shards stop 2-3 handover", "7.500 > shards owns 0-1"},
+    {2, "6.000 shards stop 2-3 handover", "8.000 > shards owns 0-1"},
+};
+
+TEST(last_step_fits_between_stop_and_release, .loops = sizeof moves / sizeof *moves)
+{
+    own_all();
+    work_in_steps(moves[_i].step_s);
+    HEAR(.wants = 12);
+    go_to(8.1);
+    SEES(moves[_i].stop);
+    SEES(moves[_i].release);
+}
+
+// Another thread has asked for a longer step while the shard was being stopped.
+TEST(step_that_is_reported_after_the_stop_is_awaited)
+{
+    own_all();
+    work_in_steps(0);
+    HEAR(.wants = 12);
+    go_to(7.5);
+    SEES("7.500 shards stop 2-3 handover");
+    take_input(s, (struct input){.type = INPUT_SHARD_STEP, .span_ns = NS_PER_S});
+    go_to(8.6);
+    SEES("8.500 > shards owns 0-1");
+}
+
+TEST(step_delays_no_retained_shard)
+{
+    own_all();
+    take_input(s, (struct input){.type = INPUT_SHARD_STEP, .span_ns = 2 * NS_PER_S});
+    HEAR(.wants = 12);
+    go_to(7.6);
+    SEES("7.500 shards stop 2-3 handover");
+    release(2);
+    go_to(7.7);
+    SEES("7.600 > shards owns 0-1 3");
+}
+
+TEST(shard_that_stops_before_the_program_retains_needs_no_release)
+{
+    own_all();
+    work_in_steps(0);
+    HEAR(.wants = 12);
+    go_to(7.5);
+    set_shards(4, true);
+    go_to(7.6);
+    SEES("> shards owns 0-1");
+}
+
+static const struct {
+    double step_s;
+    bool is_stopped, releases;
+} closings[] = {{1, false, true}, {2, false, false}, {1, true, false}, {0.2, true, true}};
+
+TEST(closing_releases_no_running_step, .loops = sizeof closings / sizeof *closings)
+{
+    own_all();
+    work_in_steps(closings[_i].step_s);
+    take_input(s, (struct input){.type = INPUT_HEALTH, .number = !closings[_i].is_stopped});
+    go_to(6.5);
+    stop(s);
+    ck_assert_msg(has("> shards unready\n") == closings[_i].releases, "%s", seen);
+}
+
 CASE("N6: conflicts");
 
 TEST(message_with_an_older_epoch_is_only_answered)

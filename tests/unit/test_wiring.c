@@ -4,6 +4,7 @@
 // which has the topics of an MQTT broker. The clock and the random numbers are simulated.
 #include "asyncactor/client.h"
 #include "asyncactor/presence.h"
+#include "asyncactor/sharding.h"
 #include "asyncactor/voting.h"
 #include "base/util/hash.h"
 #include "harness/test.h"
@@ -551,6 +552,32 @@ TEST(program_gets_one_warning_for_a_mistake, .loops = sizeof mistakes / sizeof *
     run_for(40);
     ASSERT_COUNT(b->warnings, "\n", _i > 0);
     ck_assert_msg(strstr(b->warnings, mistakes[_i].warning) != NULL, "%s", b->warnings);
+}
+
+// Asks for a step every 10 ms. Returns the time from the end of a's last step to b's first one.
+static int64_t pause_of_move_ns(uint32_t shard, int64_t step_ns)
+{
+    int64_t step_end_ns = 0;
+    while (!actor_shard_may_act(b->actor, shard, 0)) {
+        if (actor_shard_may_act(a->actor, shard, step_ns)) {
+            step_end_ns = now_ns + step_ns;
+        }
+        run_for(0.01);
+    }
+    ck_assert_int_gt(step_end_ns, 0);
+    return now_ns - step_end_ns;
+}
+
+TEST(allowed_step_ends_before_the_next_owner_starts, .loops = 2)
+{
+    start(a, BROKER, 0);
+    actor_set_shards(a->actor, "2");
+    run_for(10);
+    start(b, BROKER, 0);
+    actor_set_shards(b->actor, "2");
+    int64_t pause_ns = pause_of_move_ns(1, (_i + 1) * NS_PER_S);
+    ck_assert_int_ge(pause_ns, 0);
+    ck_assert_int_le(pause_ns, 400 * NS_PER_MS);
 }
 
 static void disable_on_log(void *context, enum actor_log_level level, const char *line)

@@ -32,12 +32,13 @@ struct shard {
     int64_t epoch;
     uint64_t taker;   // the nonce of the target, while that wants the shard; else 0 (rule N5)
     int64_t asked_ns; // since when `taker` has been seen to want the shard
-    int64_t held_ns;  // a stopped shard stays listed until this time (rule N6)
+    int64_t held_ns;  // a stopped shard stays listed until this time (rules N5, N6)
 };
 
 struct shards {
     struct shard_setup setup; // `count` is 0 until INPUT_SHARDS
     int64_t gap_ns;           // the gap from which the times below derive
+    int64_t step_ns;          // the longest step of work that was allowed (rule N5)
     bool is_linked, is_ready;
     bool has_logged_layout;
     bool is_urgent;  // the next message is due at once (rule N8)
@@ -58,7 +59,9 @@ struct shards {
     struct shard_set owns, wants;
     // Parts of `owns`. A shard in neither waits for its first message to count.
     struct shard_set working, stopping;
-    struct shard_set busy; // the part of `stopping` that the application has yet to release
+    // The part of `stopping` that the application has yet to release. Without `retains`, the part
+    // that hold_for_steps() has yet to see.
+    struct shard_set busy;
 
     // The effects of the current step point here. Only `owned` and `until_ns` outlast it.
     struct shard_report report;

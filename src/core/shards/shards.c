@@ -81,11 +81,24 @@ static void stop_shard(struct shards *s, uint32_t shard, enum shard_reason reaso
         shard_set_remove(&s->working, shard);
         shard_set_add(&s->report.stopped, shard);
         s->report.reasons[shard] = (uint8_t)reason;
-        if (s->setup.retains) {
-            shard_set_add(&s->busy, shard);
-        }
+        shard_set_add(&s->busy, shard);
     }
     shard_set_add(&s->stopping, shard);
+}
+
+// Rule N5: a program that does not retain its shards may have begun a step just before their stop.
+// Call this in a later input than the stop. Until the stop has reached the program's threads, they
+// can still begin a step, even one that is longer than `step_ns` was.
+static void hold_for_steps(const struct engine *e)
+{
+    struct shards *s = e->shards;
+    if (s->setup.retains) {
+        return;
+    }
+    FOR_EACH_SHARD (shard, &s->busy) {
+        s->items[shard].held_ns = later(s->items[shard].held_ns, e->now_ns + s->step_ns);
+    }
+    s->busy = none;
 }
 
 // Empties both sets (rule N3).
@@ -150,8 +163,8 @@ static void count_messages(const struct engine *e, int64_t sent_ns)
 static void report(const struct engine *e, struct effects *fx)
 {
     struct shards *s = e->shards;
-    int64_t until_ns =
-        shard_set_is_empty(&s->working) && shard_set_is_empty(&s->busy) ? 0 : work_end_ns(e);
+    bool has_retained = s->setup.retains && !shard_set_is_empty(&s->busy);
+    int64_t until_ns = shard_set_is_empty(&s->working) && !has_retained ? 0 : work_end_ns(e);
     if (until_ns != s->report.until_ns || !shard_set_is_empty(&s->report.started) ||
         !shard_set_is_empty(&s->report.stopped)) {
         s->report.until_ns = until_ns;
@@ -240,11 +253,35 @@ static void on_connect(const struct engine *e)
     listen_again(e);
 }
 
+// Whether work could overlap with the next owner's, if all shards were released now (rule N5).
+static bool has_running_work(const struct engine *e)
+{
+    const struct shards *s = e->shards;
+    if (s->setup.retains) {
+        return s->report.until_ns != 0;
+    }
+    if (s->step_ns == 0) {
+        return false;
+    }
+
+    // The taker's wait of a gap covers a shorter step on a shard that has not been stopped yet.
+    if (s->step_ns > s->gap_ns && !shard_set_is_empty(&s->working)) {
+        return true;
+    }
+    FOR_EACH_SHARD (shard, &s->stopping) {
+        if (e->now_ns < s->items[shard].held_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
 // A node that leaves releases its shards, unless the application is still working on one.
 static void on_disconnect(const struct engine *e, bool leaves, struct effects *fx)
 {
     struct shards *s = e->shards;
-    bool is_busy = s->setup.retains && s->report.until_ns != 0;
+    hold_for_steps(e);
+    bool is_busy = has_running_work(e);
     bool is_known = s->is_ready || s->is_urgent || s->has_news || !shard_set_is_empty(&s->owns);
     drop_all(s, leaves ? SHARD_STOP : SHARD_LINK);
     s->is_linked = s->is_ready = false;
@@ -284,10 +321,8 @@ static void on_setup(const struct engine *e, const struct shard_setup *setup)
         s->wants = none;
         listen_again(e);
     }
+    hold_for_steps(e); // the program will not release what has stopped before it retains
     s->setup = *setup;
-    if (!setup->retains) {
-        s->busy = none;
-    }
     wake(e);
 }
 
@@ -529,10 +564,18 @@ static void make_plan(const struct engine *e, struct survey *survey)
     }
 }
 
+// Returns how long work goes on after the taker has asked. The last step fits into the taker's
+// wait.
+static int64_t handover_delay_ns(const struct shards *s)
+{
+    return s->setup.retains ? s->gap_ns : later(s->gap_ns - s->step_ns, 0);
+}
+
 // Rule N5.
 static void give(const struct engine *e, const struct survey *survey)
 {
     struct shards *s = e->shards;
+    hold_for_steps(e);
     FOR_EACH_SHARD (shard, &s->owns) {
         struct shard *item = &s->items[shard];
         const struct shard_record *target =
@@ -542,7 +585,7 @@ static void give(const struct engine *e, const struct survey *survey)
             item->taker = taker;
             item->asked_ns = e->now_ns;
         }
-        if (taker != 0 && is_due(e, item->asked_ns + s->gap_ns)) {
+        if (taker != 0 && is_due(e, item->asked_ns + handover_delay_ns(s))) {
             stop_shard(s, shard, SHARD_HANDOVER);
         } else if ((survey->count == 0 && !survey->expects_member) || is_due(e, s->quit_ns)) {
             stop_shard(s, shard, SHARD_DISABLED);
@@ -553,6 +596,11 @@ static void give(const struct engine *e, const struct survey *survey)
             shard_set_remove(&s->stopping, shard);
             s->is_urgent = true;
         }
+    }
+
+    // The next timer holds the shards that have just been stopped.
+    if (!s->setup.retains && !shard_set_is_empty(&s->busy)) {
+        s->due_ns = earlier(s->due_ns, e->now_ns + 1);
     }
 }
 
@@ -632,6 +680,9 @@ void shards_step(struct engine *e, const struct input *input, struct effects *fx
     expire(e);
     if (input->type == INPUT_SHARDS) {
         on_setup(e, &input->shards);
+    } else if (input->type == INPUT_SHARD_STEP) {
+        s->step_ns = input->span_ns;
+        wake(e);
     }
     if (s->gap_ns != e->params.gap_ns) {
         on_new_gap(e);

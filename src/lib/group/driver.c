@@ -631,12 +631,16 @@ static void volunteer_if_strict(struct actor *actor, int64_t now_ns)
     }
 }
 
-// actor_may_act() takes no lock, so the engine learns of that call before its next input.
+// actor_may_act() and actor_shard_may_act() take no lock, so the engine learns of their calls
+// before its next input.
 static void update_work(struct actor *actor, int64_t now_ns)
 {
     struct input input;
     role_requests_review(actor, now_ns);
     while (role_requests_take_input(actor, now_ns, &input)) {
+        step_with(actor, &input, NULL);
+    }
+    if (group_shards_take_input(actor, now_ns, &input)) {
         step_with(actor, &input, NULL);
     }
 }

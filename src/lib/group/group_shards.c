@@ -4,7 +4,7 @@
 _Static_assert((int)SHARD_LAYOUT_COUNT_MAX == (int)SHARDS_MAX, "the limits on shards must agree");
 
 // The sets are stored before the time, and read after it. A reader therefore never combines a lost
-// shard with a later lease.
+// shard with a later lease. group_shards_note_step() needs sequential consistency for the sets.
 void group_shards_publish(struct actor *actor)
 {
     struct group_shards *shards = actor->shards;
@@ -13,9 +13,31 @@ void group_shards_publish(struct actor *actor)
     }
     const struct shard_set *working = shards_working(actor->engine);
     for (int i = 0; i < SHARD_WORDS; i++) {
-        atomic_store_explicit(&shards->working[i], working->words[i], memory_order_relaxed);
+        atomic_store(&shards->working[i], working->words[i]);
     }
     atomic_store_explicit(&shards->until_ns, shards_until_ns(actor->engine), memory_order_release);
+}
+
+void group_shards_note_step(struct group_shards *shards, int64_t step_ns)
+{
+    int64_t longest_ns = atomic_load(&shards->step_ns);
+    while (step_ns > longest_ns) {
+        if (atomic_compare_exchange_weak(&shards->step_ns, &longest_ns, step_ns)) {
+            return;
+        }
+    }
+}
+
+bool group_shards_take_input(struct actor *actor, int64_t now_ns, struct input *input)
+{
+    struct group_shards *shards = actor->shards;
+    if (shards == NULL || atomic_load(&shards->step_ns) == shards->engine_step_ns) {
+        return false;
+    }
+    shards->engine_step_ns = atomic_load(&shards->step_ns);
+    *input = (struct input){
+        .type = INPUT_SHARD_STEP, .now_ns = now_ns, .span_ns = shards->engine_step_ns};
+    return true;
 }
 
 static void emit_shard(struct actor *actor, uint32_t shard, struct actor_event event)

@@ -17,6 +17,8 @@ struct group_shards {
     struct shard_set released; // by the application, and not yet passed to the engine
     _Atomic uint64_t working[SHARD_WORDS];
     _Atomic int64_t until_ns;
+    _Atomic int64_t step_ns; // the longest step that actor_shard_may_act() has allowed
+    int64_t engine_step_ns;  // as last passed in INPUT_SHARD_STEP
     struct send_window windows[SHARD_WINDOWS]; // of the latest `shards` messages
     unsigned sent;
     int64_t accepted_ns;  // as in struct actor, for a `shards` message
@@ -25,6 +27,13 @@ struct group_shards {
 
 // Publishes the working shards for actor_shard_may_act().
 void group_shards_publish(struct actor *actor);
+
+// Records that a step of this length is about to be allowed. Any thread may call this. If the shard
+// is still published afterwards, the engine learns of the step before it releases the shard.
+void group_shards_note_step(struct group_shards *shards, int64_t step_ns);
+
+// Writes the input that tells the engine of a new longest step. Returns false if there is none.
+bool group_shards_take_input(struct actor *actor, int64_t now_ns, struct input *input);
 
 // Delivers the events `unshard`, `shard` and `shards`, in this order.
 void group_shards_emit(struct actor *actor, const struct shard_report *report);

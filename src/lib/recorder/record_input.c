@@ -39,6 +39,7 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_STATED_LEASE] = {.input = "stated-lease", .numbers = {"span_ns"}},
     [INPUT_SHARDS] = {.input = "shards", .numbers = {"layout", "count", "has_program", "retains"}},
     [INPUT_SHARD_RELEASE] = {.input = "shard-release", .numbers = {"shard"}},
+    [INPUT_SHARD_STEP] = {.input = "shard-step", .numbers = {"span_ns"}},
     [INPUT_SHARDS_SENT] = {.input = "shards-sent", .numbers = {"sent_ns"}},
     [INPUT_SHARDS_MISSED] = {.input = "shards-missed"},
     [INPUT_CLOCK] = {.input = "clock", .numbers = {"offset_us"}},
@@ -156,6 +157,7 @@ struct record_input record_input_from(const struct input *input,
         break;
     case INPUT_AWAY: // `span_ns` shares its place with `number`
     case INPUT_STATED_LEASE:
+    case INPUT_SHARD_STEP:
     case INPUT_SHARD_RELEASE:
     case INPUT_GROUPS:
     case INPUT_CLOCK:
@@ -320,6 +322,7 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_HAND_OVER_STEADY:
         return recorded->len > 0 ? read_name(recorded, &input->name) : NULL;
     case INPUT_STATED_LEASE:
+    case INPUT_SHARD_STEP:
         return read_number(recorded, 0, LEASE_MAX_MS * NS_PER_MS, input);
     case INPUT_GROUPS:
         return read_number(recorded, 0, UINT32_MAX, input);

@@ -97,6 +97,28 @@ static bool withholds(void *context, int host, const struct message *message)
 
 // --- The application -----------------------------------------------------------------------------
 
+// A process exits after its last step. With `has_extremes`, its shutdown may run out of time
+// before.
+static void schedule_exit(struct shard_fleet *fleet, int host)
+{
+    int64_t wait_ns = fleet->config.step_ns + fleet->config.step_ns / 50; // allows for its clock
+    if (wait_ns > 0 && fleet->config.has_extremes) {
+        wait_ns = draw_ns(fleet, 0, wait_ns);
+    }
+    schedule(fleet, host, now_ns(fleet) + wait_ns, (struct action){.kind = ACTION_EXIT});
+}
+
+static int64_t last_step_ns(const struct shard_fleet *fleet, int host, enum shard_reason reason)
+{
+    // Rule N5 promises nothing here if a want is delayed. The steps end with the process.
+    if (reason == SHARD_STOP && fleet->config.step_ns <= fleet->config.world.params.gap_ns) {
+        return 0;
+    }
+    int64_t end_ns = world_local_ns(fleet->world, host) + fleet->config.step_ns;
+    return fleet->config.step_ns > 0 ? world_time_of(fleet->world, host, end_ns) - now_ns(fleet)
+                                     : 0;
+}
+
 static void on_report(struct shard_fleet *fleet, int index, const struct shard_report *report)
 {
     const struct shard_host *host = &fleet->hosts[index];
@@ -107,7 +129,8 @@ static void on_report(struct shard_fleet *fleet, int index, const struct shard_r
         struct action stop = {ACTION_STOP, .input = {.type = INPUT_SHARD_RELEASE, .number = shard},
                               .epoch = shards_epoch(engine, shard)};
         if (fleet->config.stop_max_ns == 0) {
-            shard_referee_stop(&fleet->referee, now_ns(fleet), index, shard, stop.epoch);
+            shard_referee_stop(&fleet->referee, now_ns(fleet), index, shard, stop.epoch,
+                               last_step_ns(fleet, index, report->reasons[shard]));
         } else {
             schedule(fleet, index, now_ns(fleet) + draw_ns(fleet, 0, fleet->config.stop_max_ns),
                      stop);
@@ -116,12 +139,12 @@ static void on_report(struct shard_fleet *fleet, int index, const struct shard_r
     if (until_ns > 0) {
         shard_referee_renew(&fleet->referee, now_ns(fleet), index, host->process, until_ns);
     } else if (host->is_leaving) {
-        schedule(fleet, index, now_ns(fleet), (struct action){.kind = ACTION_EXIT});
+        schedule_exit(fleet, index);
     }
     FOR_EACH_SHARD (shard, &report->started) {
         shard_referee_start(&fleet->referee, now_ns(fleet),
                             (struct shard_work){index, host->process, host->layout, shard,
-                                                shards_epoch(engine, shard), until_ns});
+                                                shards_epoch(engine, shard), until_ns, false});
     }
 }
 
@@ -185,7 +208,7 @@ static void perform(struct shard_fleet *fleet, struct heap_entry entry)
     }
     if (action->kind == ACTION_STOP && is_alive) {
         uint32_t shard = (uint32_t)action->input.number;
-        shard_referee_stop(&fleet->referee, now_ns(fleet), host, shard, action->epoch);
+        shard_referee_stop(&fleet->referee, now_ns(fleet), host, shard, action->epoch, 0);
         if (shards_epoch(world_engine(world, host), shard) == action->epoch) {
             world_input(world, host, action->input);
         }
@@ -275,6 +298,10 @@ void shard_fleet_start(struct shard_fleet *fleet, int index, int64_t layout)
                 (struct input){.type = INPUT_SHARDS,
                                .shards = {host->layout, fleet->config.count, true,
                                           fleet->config.stop_max_ns > 0}});
+    if (fleet->config.step_ns > 0) {
+        world_input(world, index,
+                    (struct input){.type = INPUT_SHARD_STEP, .span_ns = fleet->config.step_ns});
+    }
 }
 
 void shard_fleet_enable(struct shard_fleet *fleet, int host, bool is_enabled)

@@ -13,8 +13,9 @@ struct shard_fleet_config {
         world; // the fleet sets the callbacks; `keepalive_ns` selects acknowledgements
     int hosts;
     uint32_t count;
-    bool has_extremes;     // most latencies and stop times are the least or the greatest
-    int64_t stop_max_ns;   // how long work may take to stop; 0: the hosts do not retain shards
+    bool has_extremes;   // most latencies and stop times are the least or the greatest
+    int64_t stop_max_ns; // how long work may take to stop; 0: the hosts do not retain shards
+    int64_t step_ns;     // without retention, work begins a step of this length just before a stop
     int64_t clocks_off_ns; // how far the wall clocks may be apart
     FILE *trace;           // may be NULL
 };

@@ -4,10 +4,12 @@
 #include "sim/world/xalloc.h"
 
 #include <stdarg.h>
+#include <sys/param.h>
 
 const char *shard_violation_name(enum shard_violation violation)
 {
-    static const char *const names[] = {"overlap", "epoch", "balance", "pause", "moves", "slow"};
+    static const char *const names[] = {"overlap", "epoch", "balance", "pause",
+                                        "moves",   "slow",  "step"};
     return names[violation];
 }
 
@@ -68,8 +70,9 @@ void shard_referee_start(struct shard_referee *referee, int64_t now_ns, struct s
     for (size_t i = 0; i < referee->count && !referee->is_lossy; i++) {
         const struct shard_work *other = &referee->works[i];
         if (other->shard == work.shard || other->layout != work.layout) {
-            shard_referee_report(referee, now_ns, SHARD_OVERLAP, "shard %u on hosts %d and %d",
-                                 work.shard, other->host, work.host);
+            shard_referee_report(referee, now_ns,
+                                 other->is_in_last_step ? SHARD_STEP : SHARD_OVERLAP,
+                                 "shard %u on hosts %d and %d", work.shard, other->host, work.host);
         }
     }
     compare_with_last(referee, now_ns, &work);
@@ -86,20 +89,22 @@ void shard_referee_renew(struct shard_referee *referee, int64_t now_ns, int host
 {
     for (size_t i = 0; i < referee->count; i++) {
         struct shard_work *work = &referee->works[i];
-        if (work->host == host && work->process == process && work->end_ns > now_ns) {
+        if (work->host == host && work->process == process && work->end_ns > now_ns &&
+            !work->is_in_last_step) {
             work->end_ns = until_ns;
         }
     }
 }
 
 void shard_referee_stop(struct shard_referee *referee, int64_t now_ns, int host, uint32_t shard,
-                        int64_t epoch)
+                        int64_t epoch, int64_t step_ns)
 {
     for (size_t i = 0; i < referee->count; i++) {
         struct shard_work *work = &referee->works[i];
         if (work->host == host && work->shard == shard && work->epoch == epoch &&
             work->end_ns > now_ns) {
-            work->end_ns = now_ns;
+            work->end_ns = MIN(work->end_ns, now_ns + step_ns);
+            work->is_in_last_step = true;
         }
     }
 }

@@ -18,6 +18,7 @@ enum shard_violation {
     SHARD_PAUSED,     // I23: a shard has stopped, and started again on the same node
     SHARD_EXTRA_MOVE, // I23
     SHARD_SLOW,       // I23
+    SHARD_STEP,       // I21: work has started during a step that another owner was allowed
     SHARD_VIOLATIONS
 };
 
@@ -27,6 +28,7 @@ struct shard_work {
     int64_t layout;
     uint32_t shard;
     int64_t epoch, end_ns;
+    bool is_in_last_step; // it has been stopped, and `end_ns` is the end of a step
 };
 
 struct shard_referee {
@@ -45,8 +47,9 @@ void shard_referee_start(struct shard_referee *referee, int64_t now_ns, struct s
 // Moves the end of a process's work that has not ended yet.
 void shard_referee_renew(struct shard_referee *referee, int64_t now_ns, int host, uint32_t process,
                          int64_t until_ns);
+// The work goes on for a step of `step_ns`, but not beyond its `until`.
 void shard_referee_stop(struct shard_referee *referee, int64_t now_ns, int host, uint32_t shard,
-                        int64_t epoch);
+                        int64_t epoch, int64_t step_ns);
 
 uint32_t shard_referee_load(const struct shard_referee *referee, int64_t now_ns, int host);
 
