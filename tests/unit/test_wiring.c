@@ -526,7 +526,7 @@ static const struct {
     const char *warning;            // a part of it
 } mistakes[] = {
     {10, 4, 10, ""},
-    {10, 5, 10, "action of 5 s, which must fit into the keepalive of 5 s ("},
+    {10, 5, 10, "action of 5 s, which must fit into the keepalive of 5 s (setting `keepalive`"},
     {10, 10, 10, "must fit into the lease of 10 s and the keepalive of 5 s ("},
     {4, 1, 10, "the steady leader a has a lease of 10 s, and this node one of 4 s"},
     {10, 0, 10, "the agent a leads, and this program has not asked for the role"},
@@ -552,6 +552,25 @@ TEST(program_gets_one_warning_for_a_mistake, .loops = sizeof mistakes / sizeof *
     run_for(40);
     ASSERT_COUNT(b->warnings, "\n", _i > 0);
     ck_assert_msg(strstr(b->warnings, mistakes[_i].warning) != NULL, "%s", b->warnings);
+}
+
+// The manual's advice for actions of up to 10 s.
+TEST(long_action_needs_the_keepalive_besides_the_lease, .loops = 2)
+{
+    bool has_keepalive = _i == 1;
+    actor_config_set_lease(a->config, 23 * NS_PER_S);
+    if (has_keepalive) {
+        actor_link_config_set_keepalive(a->link_config, 23 * NS_PER_S);
+    }
+    start(a, BROKER, 0);
+    actor_may_act(a->actor, ACTOR_ROLE_STEADY, 10 * NS_PER_S);
+    run_for(60);
+    for (int second = 0; second < 30; second++) {
+        ck_assert(actor_may_act(a->actor, ACTOR_ROLE_STEADY, 10 * NS_PER_S) == has_keepalive);
+        run_for(1);
+    }
+    ASSERT_COUNT(a->warnings, "actor_link_config_set_keepalive()", !has_keepalive);
+    ASSERT_COUNT(a->warnings, "lease", 0);
 }
 
 // Asks for a step every 10 ms. Returns the time from the end of a's last step to b's first one.

@@ -114,12 +114,14 @@ static void warn_of_long_action(struct actor *actor)
         return;
     }
 
-    char lease[48] = "", keepalive[96] = "";
+    char lease[48] = "", keepalive[160] = "";
     if (exceeds_lease) {
         snprintf(lease, sizeof lease, "the lease of %g s", (double)lease_ns / NS_PER_S);
     }
     if (exceeds_keepalive) {
-        snprintf(keepalive, sizeof keepalive, "%sthe keepalive of %g s (`minimal` sets 120 s)",
+        snprintf(keepalive, sizeof keepalive,
+                 "%sthe keepalive of %g s (setting `keepalive`; in C, call "
+                 "actor_link_config_set_keepalive(), with actor_join() from `configure`)",
                  exceeds_lease ? " and " : "", (double)keepalive_ns / NS_PER_S);
     }
     requests->has_refused_time = true;
@@ -127,7 +129,7 @@ static void warn_of_long_action(struct actor *actor)
              "%s: actor_may_act() can never be true for an action of %g s, which must fit into "
              "%s%s; check between shorter steps, or raise %s to over twice that time",
              actor->group, (double)for_ns / NS_PER_S, lease, keepalive,
-             exceeds_lease && exceeds_keepalive ? "both" : "that limit");
+             exceeds_lease && exceeds_keepalive ? "both" : "that setting");
 }
 
 // An idle agent gives way only to a program that has asked (rule L2).
