@@ -33,30 +33,22 @@ static int save(void *object, int (*write)(void *to, const void *bytes, size_t l
     return write(to, object, sizeof(struct my_counter));
 }
 
-static void tell(const struct my_counter *counter)
-{
-    if (counter->count >= MEMBERS) {
-        printf("%lld members have counted\n", (long long)counter->count);
-        fflush(stdout);
-    }
-}
-
 // A member that joins late loads a snapshot instead of the commands that it has missed.
 static int load(void *object, int (*read)(void *from, void *bytes, size_t len), void *from)
 {
-    if (read(from, object, sizeof(struct my_counter)) != sizeof(struct my_counter)) {
-        return -1;
-    }
-    tell(object);
-    return 0;
+    return read(from, object, sizeof(struct my_counter)) == sizeof(struct my_counter) ? 0 : -1;
 }
 
 static void on_change(void *context, const char *object, const char *key, uint64_t index)
 {
+    const struct my_counter *counter = context;
     (void)object;
     (void)key;
     (void)index;
-    tell(context);
+    if (counter->count >= MEMBERS) {
+        printf("%lld members have counted\n", (long long)counter->count);
+        fflush(stdout);
+    }
 }
 
 int main(int argc, char **argv)

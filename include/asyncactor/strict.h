@@ -227,7 +227,8 @@ int actor_unlock(struct actor_strict *strict, const char *lock);
 int64_t actor_locked_until(const struct actor_strict *strict, const char *lock);
 
 // Receives each change to an object or lock that this member applies. A new or lagging member loads
-// a snapshot, and the changes in the snapshot are not reported. Pass NULL to stop watching.
+// the leader's snapshot instead. It then reports each object once with an empty `key`, also those
+// that have become empty: any key may have changed. Pass NULL to stop watching.
 typedef void actor_change_fn(void *context, const char *object, const char *key, uint64_t index);
 void actor_strict_watch(struct actor_strict *strict, actor_change_fn *on_change, void *context);
 

@@ -78,7 +78,7 @@ def strict_events(world: World) -> None:
     hook = f'echo "$ACTOR_EVENT $ACTOR_LOCK $ACTOR_TOKEN" >>{told}'
     nodes = members(world, "ab", election=LONG_ELECTION)
     nodes += members(world, "c", "--strict-changes", "--on", f"lock,unlock={hook}", election=LONG_ELECTION)
-    await_ready(world, nodes)  # a late member would get the change in a snapshot, which is no event
+    await_ready(world, nodes)  # a late member would get the change in a snapshot, which names no key
     call(nodes[0], "dict/d", "set", "k", "1")
     change = world.await_event("change", 5)
     check(change.node is nodes[2] and (change["object"], change["key"]) == ("dict/d", "k"), change.data)
@@ -94,6 +94,20 @@ def strict_events(world: World) -> None:
     check(all(earlier["until"] < later["until"] for earlier, later in zip(locks, locks[1:])), "it is moved")
     world.wait("hooks", 5, lambda: told.exists() and told.read_text().count("\n") >= 2)
     check(told.read_text() == f"lock l {token}\nunlock l {token}\n", told.read_text())
+
+
+@case(seconds=5)
+def strict_snapshot_reports_changes(world: World) -> None:
+    """A member that gets the objects in the leader's snapshot has one `change` for each."""
+    first = members(world, "abc")[0]
+    leader(world)
+    for key in "kl":
+        call(first, "dict/d", "set", key, "1")
+    ctl(leader(world).node, "strict", "snapshot")
+    late = start_agent(world, "o", "--strict", "none", "--strict-observes", "--strict-changes", "--election", "0.5")
+    world.await_event("strict-ready", 10, node=late)
+    changes = [(event["object"], event["key"]) for event in world.events("change", node=late)]
+    check(changes == [("dict/d", "")], changes)
 
 
 @case(seconds=6)

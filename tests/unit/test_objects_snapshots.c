@@ -188,6 +188,26 @@ TEST(damaged_snapshot_is_refused)
     free(saved);
 }
 
+TEST(installed_snapshot_reports_each_object_once)
+{
+    size_t before_len, after_len;
+    host_call(&host, "dict/kept", "set", "[\"k\", 1]");
+    host_call(&host, "list/emptied", "push", "[1]");
+    uint8_t *before = save(host.objects, 100, &before_len);
+    host_call(&host, "list/emptied", "pop", "[]");
+    host_call(&host, "counter/new", "add", "[1]");
+    uint8_t *after = save(host.objects, 100, &after_len);
+    host_told(&host);
+
+    ck_assert(host_load(host.objects, before, before_len, 100));
+    ck_assert(objects_install(host.objects, after, after_len));
+    ck_assert_str_eq(host_told(&host), "");
+    objects_report_install(host.objects);
+    ck_assert_str_eq(host_told(&host), "dict/kept; counter/new; list/emptied; ");
+    free(before);
+    free(after);
+}
+
 // --- Custom objects ------------------------------------------------------------------------------
 
 // A custom object whose operation "add" returns the new sum. The operation "fail" returns an

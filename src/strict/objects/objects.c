@@ -23,6 +23,7 @@ struct objects *objects_new(const struct objects_config *config)
     objects->ttls.allocator = &objects->allocator;
     objects->reply.allocator = &objects->allocator;
     objects->request.allocator = &objects->allocator;
+    objects->former.allocator = &objects->allocator;
     objects->snapshot.allocator = &objects->allocator;
     snapshot_end(&objects->snapshot);
     return objects;
@@ -38,6 +39,7 @@ void objects_free(struct objects *objects)
     }
     bytes_free(&objects->reply);
     bytes_free(&objects->request);
+    bytes_free(&objects->former);
     allocator_free(&allocator, objects->registry.buckets);
     allocator_free(&allocator, objects->sessions.list);
     allocator_free(&allocator, objects->ttls.heap);

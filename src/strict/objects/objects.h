@@ -218,6 +218,12 @@ void objects_load_begin(struct objects *objects);
 bool objects_load_next(struct objects *objects, const uint8_t *bytes, size_t len);
 bool objects_load_end(struct objects *objects);
 
+// Loads a whole snapshot in place of log entries that this member has missed. Returns as
+// objects_load_end() does. After a success, call objects_report_install() before any other change.
+bool objects_install(struct objects *objects, const uint8_t *bytes, size_t len);
+// Calls `on_change` once, with an empty key, for each object that the snapshot has or has removed.
+void objects_report_install(struct objects *objects);
+
 // --- Custom objects, defined by the application ------------------------------------------------
 
 // The callbacks of an application-defined object, the same as in asyncactor/strict.h. `apply` must

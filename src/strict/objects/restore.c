@@ -218,3 +218,38 @@ bool objects_load_end(struct objects *objects)
     free_loading(objects);
     return is_whole;
 }
+
+// --- The leader's snapshot ---------------------------------------------------------------------
+
+bool objects_install(struct objects *objects, const uint8_t *bytes, size_t len)
+{
+    for (const struct object *old = objects->registry.oldest; old != NULL; old = old->newer) {
+        bytes_add(&objects->former, (struct span){(const uint8_t *)old->name, old->len + 1});
+    }
+    objects_load_begin(objects);
+    return objects_load_next(objects, bytes, len) && objects_load_end(objects);
+}
+
+static void report_change(const struct objects *objects, const char *name)
+{
+    if (objects->config.on_change != NULL) {
+        objects->config.on_change(objects->config.context, name, "", objects->index);
+    }
+}
+
+void objects_report_install(struct objects *objects)
+{
+    for (const struct object *now = objects->registry.oldest; now != NULL; now = now->newer) {
+        report_change(objects, now->name);
+    }
+
+    // A snapshot omits the objects that have become empty.
+    for (size_t at = 0; at < objects->former.len;) {
+        const char *name = (const char *)objects->former.bytes + at;
+        if (registry_find(objects, span_of(name)) == NULL) {
+            report_change(objects, name);
+        }
+        at += strlen(name) + 1;
+    }
+    bytes_free(&objects->former);
+}

@@ -198,21 +198,17 @@ void raft_driver_apply(struct replica *r, uint64_t index)
     }
 }
 
-static bool load(struct replica *r, const uint8_t *bytes, size_t len)
-{
-    objects_load_begin(r->objects);
-    return objects_load_next(r->objects, bytes, len) && objects_load_end(r->objects);
-}
-
 static void install(struct replica *r)
 {
     struct snapshots_incoming *incoming = &r->snapshots.incoming;
-    if (!load(r, buffer_front(&incoming->bytes), buffer_len(&incoming->bytes))) {
+    if (!objects_install(r->objects, buffer_front(&incoming->bytes),
+                         buffer_len(&incoming->bytes))) {
         replica_fail(r, "cannot load the leader's snapshot: it is corrupt or from a newer version");
         return;
     }
     r->applied = incoming->metadata.index;
     snapshots_install(&r->snapshots, &incoming->metadata, &incoming->bytes);
+    objects_report_install(r->objects);
 }
 
 static void execute(struct replica *r, const struct raft_effect *effect)

@@ -110,6 +110,7 @@ struct objects {
     struct snapshot snapshot;
     struct buffer reply;   // the response to the current call
     struct buffer request; // scratch buffer, mainly for the request of objects_peek()
+    struct buffer former;  // the names of the objects before objects_install(), each with its NUL
     struct loading *loading;
 };
 
