@@ -1,11 +1,17 @@
 # SPDX-License-Identifier: MIT
 """The search, the dialog of a name, and the list of outages."""
 
+import re
+
 from api import ask
+from browser import Browser
 from case_page_headline import PUMPS, Wall
 from cases import case
 from clock import check, now
+from ctl import ctl
+from processes import free_port
 from station_reports import report
+from subscriber import stored_agent
 from world import STEADY, World
 
 LONG_NAME = "W" * 63
@@ -122,3 +128,25 @@ def page_muted_names(world: World) -> None:
     check(browser.run("return document.documentElement.scrollWidth <= innerWidth"), "too wide at 320 px")
     browser.click("#rows button")
     world.wait("the dialog's outage", 20, lambda: "lost, muted" in browser.text("outages"))
+
+
+@case(seconds=20, timing=STEADY)
+def page_unknown_times(world: World) -> None:
+    """A device that was dead at the first start has no exact times, and its outage ends when it is forgotten."""
+    browser, port = Browser(world), free_port()
+    world.start_broker()
+    world.tap("none").publish("tele/cellar/LWT", b"Offline", retain=True)
+    agent = stored_agent(world, "a", "--listen", f"127.0.0.1:{port}", "--leave-after", "0", "--watch", "tele/+/LWT")
+    browser.open(port)
+    world.wait("the name", 30, lambda: re.match(r"cellarmissing.*at least .*before ", browser.text("rows")))
+    world.wait("the outage", 20, lambda: browser.text("past").startswith("since before "))
+    browser.resize(320, 900, "light")
+    browser.picture("earlier-320")
+    browser.click("#rows button")
+    world.wait("the dialog's outage", 20, lambda: re.match(r"before .*at least ", browser.text("outages")))
+    check("at least" in browser.text("total"), browser.text("total"))
+
+    check(ctl(agent, "forget", "cellar").returncode == 0, "the name is not forgotten")
+    world.wait("the end", 20, lambda: "until forgotten" in browser.text("past"))
+    world.wait("the dialog's end", 20, lambda: browser.text("outages").endswith("forgotten"))
+    browser.picture("forgotten-320")
