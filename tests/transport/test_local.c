@@ -301,6 +301,61 @@ TEST(send_removes_the_socket_of_a_dead_member)
     host_stop(&node);
 }
 
+// Returns 0 unless a grandchild loses a descriptor of the child, which may have the bus's number.
+static int keep_descriptors_over_a_second_fork(void)
+{
+    int fds[4], status = 1;
+    for (int i = 0; i < 4; i++) {
+        fds[i] = open("/dev/null", O_RDONLY);
+    }
+    if (fork() == 0) {
+        _exit(close(fds[0]) | close(fds[1]) | close(fds[2]) | close(fds[3]));
+    }
+    wait(&status);
+    return status;
+}
+
+// The member forks a worker, which lives until `stop` is closed.
+static void run_forking_member(int ready, int stop)
+{
+    struct host node;
+    char byte = '!';
+    incarnations = 0xdead0;
+    start_up(&node, "g");
+    host_announce(&node, "{}");
+    if (fork() == 0) {
+        if (keep_descriptors_over_a_second_fork() != 0) {
+            byte = '?';
+        }
+        _exit(write(ready, &byte, 1) != 1 || read(stop, &byte, 1) != 0);
+    }
+    pause();
+}
+
+TEST(forked_worker_does_not_hide_the_crash_of_its_parent)
+{
+    struct host node;
+    int ready[2], stop[2];
+    char byte;
+    ck_assert(pipe(ready) == 0 && pipe(stop) == 0);
+    pid_t member = fork();
+    if (member == 0) {
+        close(stop[1]);
+        run_forking_member(ready[1], stop[0]);
+        _exit(1);
+    }
+    close(ready[1]);
+    ck_assert(read(ready[0], &byte, 1) == 1 && byte == '!');
+    start_up(&node, "g");
+    hosts_run_for(500); // until the probes that follow a join have ended
+    ck_assert(contains(node.peers, "+g/node"));
+
+    kill_member(member);
+    RUN_UNTIL(contains(node.peers, "-g/node"), SOON_MS);
+    close(stop[1]);
+    host_stop(&node);
+}
+
 TEST(join_removes_the_socket_of_a_dead_member_and_nothing_else)
 {
     struct host nodes[2];

@@ -10,6 +10,7 @@
 #include "base/os/timer.h"
 #include "paho.h"
 #include "paho_items.h"
+#include "transports/common/forks.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -65,6 +66,7 @@ enum phase {
 
 struct mqtt_worker {
     LIST_ENTRY(mqtt_worker) entry; // in `workers`
+    struct fork_watch fork_watch;
     pthread_t thread;
     struct mqtt_broker broker;
     struct mqtt_paho paho; // used by the worker thread
@@ -521,6 +523,7 @@ static void dispose(struct mqtt_worker *worker)
     pthread_mutex_lock(&workers_lock);
     LIST_REMOVE(worker, entry);
     pthread_mutex_unlock(&workers_lock);
+    forks_unwatch(&worker->fork_watch);
     mqtt_paho_count_user(-1);
     free_all(&worker->requests);
     free_all(&worker->in_flight);
@@ -570,34 +573,6 @@ static void *run_thread(void *context)
     return NULL;
 }
 
-// --- Children of fork() --------------------------------------------------------------------------
-
-static void lock_workers(void)
-{
-    pthread_mutex_lock(&workers_lock);
-}
-
-static void unlock_workers(void)
-{
-    pthread_mutex_unlock(&workers_lock);
-}
-
-// A child that kept a connection open would hide its parent's crash from the broker.
-static void close_inherited_sockets(void)
-{
-    struct mqtt_worker *worker;
-    LIST_FOREACH(worker, &workers, entry)
-    {
-        mqtt_socket_close_inherited(&worker->paho.socket);
-    }
-    unlock_workers();
-}
-
-static void watch_forks(void)
-{
-    pthread_atfork(lock_workers, unlock_workers, close_inherited_sockets);
-}
-
 // --- Calls from the loop thread ------------------------------------------------------------------
 
 static void init_lock(struct mqtt_worker *worker)
@@ -610,10 +585,14 @@ static void init_lock(struct mqtt_worker *worker)
     pthread_condattr_destroy(&monotonic);
 }
 
+// A child that kept the connection open would hide its parent's crash from the broker.
+static void close_inherited(void *socket)
+{
+    mqtt_socket_close_inherited(socket);
+}
+
 struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct uv_async_s *wake)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_once(&once, watch_forks);
     struct mqtt_worker *worker = calloc(1, sizeof *worker);
     if (worker == NULL) {
         return NULL;
@@ -629,6 +608,7 @@ struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct u
     worker->paho.ops = &paho_ops;
     worker->paho.context = worker;
     worker->paho.broker = &worker->broker;
+    forks_watch(&worker->fork_watch, close_inherited, &worker->paho.socket);
     pthread_mutex_lock(&workers_lock);
     LIST_INSERT_HEAD(&workers, worker, entry);
     pthread_mutex_unlock(&workers_lock);
