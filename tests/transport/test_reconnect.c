@@ -10,6 +10,9 @@
 #include "transports/plain.h"
 #include "transports/transports.h"
 
+#include <sys/wait.h>
+#include <unistd.h>
+
 enum { RETURN_MS = 2000, CRASHES = 7 };
 
 static struct host a;
@@ -242,4 +245,65 @@ TEST(lasting_connection_ends_the_backoff)
     }
     ck_assert(contains(a.logs, "Likely cause: a limit of the broker is reached (Quota exceeded)"));
     RUN_UNTIL(a.ups == 6, RETURN_MS);
+}
+
+// --- A fork() during an attempt to connect -------------------------------------------------------
+
+FIXTURE(.timeout_s = 120);
+CASE("forks");
+
+static const struct {
+    int forks; // during so many attempts in a row
+    bool is_agent;
+    int connections;
+} forked_attempts[] = {{0, false, 1}, {1, false, 2}, {9, false, 3}, {9, true, 1}};
+
+static void fork_and_reap(void)
+{
+    pid_t child = fork();
+    if (child == 0) {
+        _exit(0);
+    }
+    ck_assert_int_eq(waitpid(child, NULL, 0), child);
+}
+
+// The fake broker withholds its CONNACK until the fork has happened.
+static void connect_with_forks(int forks)
+{
+    for (int attempt = 0; !a.is_up; attempt++) {
+        int before = fake.connections;
+        RUN_UNTIL(fake.connections > before || a.is_up, SOON_MS);
+        if (a.is_up) {
+            return;
+        }
+        if (attempt < forks) {
+            fork_and_reap();
+        }
+        fake_broker_send(&fake, fake.connack5, fake.connack5_len);
+    }
+}
+
+TEST(link_connects_again_after_a_fork_but_only_twice_in_a_row,
+     .loops = sizeof forked_attempts / sizeof *forked_attempts)
+{
+    if (forked_attempts[_i].is_agent) {
+        transport_declare_agent();
+    }
+    prepare();
+    fake_broker_start(&fake, &a.loop);
+    fake.is_mute5 = true;
+    a.config.port = fake.port;
+    host_open(&a);
+
+    connect_with_forks(forked_attempts[_i].forks);
+    ck_assert_int_eq(fake.connections, forked_attempts[_i].connections);
+    ck_assert_int_eq(fake.disconnected, fake.connections > 1);
+    ck_assert_int_eq(a.downs, 0);
+
+    fake_broker_drop(&fake);
+    RUN_UNTIL(!a.is_up, SOON_MS);
+    connect_with_forks(forked_attempts[_i].forks);
+    ck_assert_int_eq(fake.connections, 2 * forked_attempts[_i].connections);
+    fake_broker_stop(&fake);
+    host_stop(&a);
 }

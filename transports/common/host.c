@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +16,8 @@ enum { LINE_MAX_BYTES = 1024 };
 // The argument of the transport_open() in progress, or NULL.
 static _Thread_local const struct actor_transport_config *opening;
 
+static atomic_bool is_agent;
+
 int transport_open(const struct actor_transport_ops *ops, struct actor_transport **transport,
                    const struct actor_transport_config *config, char *why, size_t why_size)
 {
@@ -23,6 +26,16 @@ int transport_open(const struct actor_transport_ops *ops, struct actor_transport
     int error = ops->open(transport, config, why, why_size);
     opening = outer;
     return error;
+}
+
+void transport_declare_agent(void)
+{
+    is_agent = true;
+}
+
+bool host_is_agent(void)
+{
+    return is_agent;
 }
 
 struct actor_transport_config host_copy_config(const struct actor_transport_config *config)

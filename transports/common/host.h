@@ -29,6 +29,9 @@ __attribute__((format(printf, 3, 4))) void host_log(const struct actor_transport
                                                     enum actor_log_level level, const char *format,
                                                     ...);
 
+// Whether transport_declare_agent() has been called in this process.
+bool host_is_agent(void);
+
 // Reports the link as up, unless already reported. The callback may close the transport.
 void host_report_up(const struct actor_transport_config *config, struct host_status *status);
 // Reports the link as down, unless it is already down for the same reason. The callback may close

@@ -276,6 +276,22 @@ static void subscribe_plain(struct actor_transport *transport)
     mqtt_connection_report_up_if_verified(transport);
 }
 
+// Paho's socket is known only once it has connected, so a child that was forked earlier keeps it
+// open, and would delay the will. The broker closes such a connection at a DISCONNECT.
+static bool must_repeat_for_fork(const struct actor_transport *transport,
+                                 const struct mqtt_item *item)
+{
+    if (!item->is_inherited || item->connect_params.will == MQTT_WILL_NONE || host_is_agent()) {
+        return false;
+    }
+    // A steady leader's lease would run out meanwhile.
+    if (mqtt_has_role(transport)) {
+        return false;
+    }
+    // A program that forks all the time must connect too.
+    return transport->fork_repeats < FORK_REPEATS_MAX;
+}
+
 void mqtt_connection_accepted(struct actor_transport *transport, const struct mqtt_item *item)
 {
     char found[HOST_REASON_MAX];
@@ -310,6 +326,16 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
         mqtt_connection_start(transport);
         return;
     }
+    if (must_repeat_for_fork(transport, item)) {
+        transport->fork_repeats++;
+        host_log(&transport->config, ACTOR_LOG_INFO,
+                 "a forked child may have inherited the connection; reconnecting");
+        mqtt_worker_disconnect(transport->worker);
+        mqtt_connection_start(transport);
+        return;
+    }
+    transport->fork_repeats = 0;
+
     mqtt_negotiation_accepted(&transport->negotiation, clock_boottime_ns() - item->sent_ns, found,
                               sizeof found);
     if (found[0] != '\0') {

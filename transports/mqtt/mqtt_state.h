@@ -31,6 +31,7 @@ enum {
     SLOW_TIMEOUT_MAX_S = 60,
     LOGIN_POLL_MS = 1000,    // how often a long wait looks for new credentials
     DIAGNOSIS_INTERVAL = 4,  // one in so many delayed attempts has its failure diagnosed
+    FORK_REPEATS_MAX = 2,    // connections in a row that are given up because of a fork()
     FLAP_WARN_COUNT = 4,     // short-lived connections in a row that trigger a warning
     SUBSCRIBE_MS = 10000,    // timeout for the confirmation of all subscriptions
     PLAIN_ANSWER_MS = 30000, // a plain connection waits this long for any acknowledgement
@@ -104,6 +105,7 @@ struct actor_transport {
     uint64_t login_stamp;        // host_login_stamp() at the last attempt of a metered link
     struct backoff flap_backoff; // backoff after short-lived connections
     int flap_count;              // short-lived connections in a row
+    int fork_repeats;            // see FORK_REPEATS_MAX
     int probe_fd;                // socket of the TCP test in state PROBING; otherwise -1
     uint64_t restart_end_ms;     // uv_now() time at which fast retries end; see RESTART_MS
     bool holds;                  // the host has passed the option `hold` (rule L9)

@@ -97,6 +97,7 @@ struct mqtt_worker {
     int64_t loop_timeout_ns;   // how long the loop may leave `results` uncollected
     bool is_in_grace;          // the worker is waiting LOOP_GRACE_NS for the loop to resume
     struct mqtt_item *connect; // the connect request in progress, or NULL
+    unsigned forks;            // forks_count() before that attempt had a socket
     struct mqtt_item *lost;    // preallocated MQTT_LOST event
     int64_t end_by_ns;         // shutdown deadline, CLOCK_MONOTONIC; 0 if not requested
     bool ended;
@@ -184,6 +185,7 @@ static void on_connected(void *context, const struct mqtt_limits *limits)
         worker->phase = CONNECTED;
         worker->limits = *limits;
         worker->connect->limits = *limits;
+        worker->connect->is_inherited = forks_count() != worker->forks;
         mqtt_paho_apply_limits(&worker->paho, limits);
         mqtt_paho_format_address(&worker->paho, worker->connect);
         post(worker, worker->connect);
@@ -373,6 +375,7 @@ static void run_connect(struct mqtt_worker *worker, struct mqtt_item *item)
     worker->phase = CONNECTING;
     worker->generation = item->generation;
     worker->connect = item;
+    worker->forks = forks_count();
     pthread_mutex_unlock(&worker->lock);
     bool resolved = mqtt_paho_resolve(&worker->paho, item);
     if (!is_ending(worker) && !(resolved && mqtt_paho_open(&worker->paho, item))) {

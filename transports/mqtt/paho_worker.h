@@ -56,6 +56,7 @@ struct mqtt_item {
     unsigned port;   // its local port
     bool unanswered; // the request timed out; for MQTT_CONNECT, TCP connected but no CONNACK came
     bool is_certificate_refused; // MQTT_CONNECT: by this node or by the broker
+    bool is_inherited;           // MQTT_CONNECT: a child of fork() may have the socket
     bool retain;                 // MQTT_PUBLISH and MQTT_MESSAGE: the retain flag
     bool is_internal;            // the loop has not made the request, and gets no result
     bool is_qos0;                // MQTT_PUBLISH: send with QoS 0

@@ -630,6 +630,9 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
                                                   .is_minimal = config->is_minimal,
                                                   .state_directory =
                                                       directory[0] != '\0' ? directory : NULL};
+    if (config->is_agent) {
+        transport_declare_agent();
+    }
     for (unsigned i = 0; i < config->transport_count; i++) {
         transport_slot_init(&link->slots[i], config, i);
     }
