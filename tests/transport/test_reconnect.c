@@ -307,3 +307,48 @@ TEST(link_connects_again_after_a_fork_but_only_twice_in_a_row,
     fake_broker_stop(&fake);
     host_stop(&a);
 }
+
+// --- Pings ---------------------------------------------------------------------------------------
+
+CASE("pings");
+
+static void start_on_fake(struct host *host, struct fake_broker *broker, int keepalive_s)
+{
+    host_prepare(host, &transport_mqtt, "a");
+    fake_broker_start(broker, &host->loop);
+    host->config.address = "127.0.0.1";
+    host->config.port = broker->port;
+    host->config.keepalive_ns = keepalive_s * INT64_C(1000000000);
+    host_open(host);
+    RUN_UNTIL(host->is_up, SOON_MS);
+}
+
+static const struct {
+    bool is_agent;
+    int first_s, second_s; // the keepalives of two links
+    int noops;             // of the first link, in 2.75 of its keepalives
+} idle_links[] = {
+    {false, 2, 120, 2}, {false, 2, 2, 2}, {false, 15, 120, 0}, {true, 2, 120, 2}, {true, 2, 2, 0},
+};
+
+TEST(idle_link_sends_a_noop_if_paho_may_ping_late, .loops = sizeof idle_links / sizeof *idle_links)
+{
+    struct host first, second;
+    struct fake_broker of_first, of_second;
+    if (idle_links[_i].is_agent) {
+        transport_declare_agent();
+    }
+    start_on_fake(&first, &of_first, idle_links[_i].first_s);
+    start_on_fake(&second, &of_second, idle_links[_i].second_s);
+    int64_t asked_ns = now_ns();
+    host_prove(&first);
+    RUN_UNTIL(first.proved_ns >= asked_ns, SOON_MS);
+
+    int before = of_first.requests;
+    hosts_run_for(idle_links[_i].first_s * 2750);
+    ck_assert_int_eq(of_first.requests - before, idle_links[_i].noops);
+    fake_broker_stop(&of_first);
+    fake_broker_stop(&of_second);
+    host_stop(&first);
+    host_stop(&second);
+}

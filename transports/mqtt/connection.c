@@ -309,7 +309,7 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     // Ping the broker with a dummy SUBSCRIBE at first, to which every usable broker responds.
     transport->noop_type = NOOP_SUBSCRIBE;
     transport->noop_sent_ns = 0;
-    transport->answers_unsubscribe = false;
+    transport->answers_unsubscribe = transport->ignores_unsubscribe = false;
     transport->connected_ms = uv_now(transport->config.loop);
     snprintf(transport->broker_address, sizeof transport->broker_address, "%s", item->text);
     if (mqtt_negotiation_shorten_keepalive(&transport->negotiation, item->limits.keepalive_s)) {

@@ -84,6 +84,7 @@ struct actor_transport {
     uv_async_t wakeup;
     uv_timer_t timer;      // timeout of the current state
     uv_timer_t echo_timer; // runs while the broker has yet to send back a published packet
+    uv_timer_t idle_timer; // restarts at each request; see on_idle() in publish.c
     uv_timer_t pause;      // runs between two batches of a plain connection
     int handles;           // open handles
     int batch_fd;          // timerfd for event batching; -1 until needed
@@ -96,7 +97,8 @@ struct actor_transport {
     enum noop_type noop_type;  // type of dummy request used as a ping on this connection
     int64_t noop_sent_ns;      // when the host last had a ping sent to the broker; 0: never
     bool answers_unsubscribe;
-    bool wants_ack; // send a ping at the end of this loop iteration
+    bool ignores_unsubscribe; // a no-op of this plain connection has timed out
+    bool wants_ack;           // send a ping at the end of this loop iteration
     struct backoff retry;
     struct retry_pace pace;
     bool is_refused;             // the last attempt failed because of a login or certificate

@@ -243,6 +243,9 @@ void mqtt_plain_handle(struct actor_transport *transport, const struct mqtt_item
                             .is_retained = item->retain});
         break;
     case MQTT_UNANSWERED:
+        if (mqtt_is_noop_topic(item->text)) {
+            transport->ignores_unsubscribe = true;
+        }
         break;
     }
 }

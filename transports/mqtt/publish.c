@@ -2,6 +2,7 @@
 #include "publish.h"
 #include "asyncactor/actor.h"
 #include "base/os/clock.h"
+#include "paho.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -10,6 +11,9 @@
 
 enum {
     TOPICS_MANY = 200, // from this many topics (two per group), use QoS 0 and batching
+    // From this keepalive on, a broker's tolerance of half a keepalive covers Paho's latest ping.
+    SAFE_KEEPALIVE_S = 15,
+    IDLE_MS_PER_KEEPALIVE_S = 1100,
 };
 
 static void on_requests(uv_idle_t *idle);
@@ -101,6 +105,46 @@ static void request_ack(struct actor_transport *transport)
     mqtt_publish_noop(transport, transport->noop_type);
 }
 
+// Paho checks whether pings are due at one interval for the whole process: a tenth of the newest
+// connection's keepalive, up to 5 s. A broker may drop an idle connection with a far shorter one.
+static bool may_ping_late(const struct actor_transport *transport)
+{
+    // A program may have a Paho client of its own, whose keepalive is unknown.
+    if (!host_is_agent()) {
+        return true;
+    }
+    return mqtt_paho_longest_keepalive_s() > transport->negotiation.connect_params.keepalive_s;
+}
+
+static void on_idle(uv_timer_t *timer)
+{
+    struct actor_transport *transport = timer->data;
+    enum state state = transport->state;
+    if (state != SUBSCRIBING && state != UP && state != SEND_ONLY) {
+        uv_timer_stop(timer);
+        return;
+    }
+    if (!may_ping_late(transport)) {
+        return;
+    }
+
+    // Only an UNSUBSCRIBE needs no permission, and a plain connection has not tested it at first.
+    if (transport->is_plain && !transport->ignores_unsubscribe) {
+        mqtt_publish_noop(transport, NOOP_UNSUBSCRIBE);
+    } else {
+        mqtt_publish_noop(transport, transport->noop_type);
+    }
+}
+
+static void restart_idle_timer(struct actor_transport *transport)
+{
+    int keepalive_s = transport->negotiation.connect_params.keepalive_s;
+    uint64_t idle_ms = (uint64_t)keepalive_s * IDLE_MS_PER_KEEPALIVE_S;
+    if (keepalive_s < SAFE_KEEPALIVE_S) {
+        uv_timer_start(&transport->idle_timer, on_idle, idle_ms, idle_ms);
+    }
+}
+
 static void on_requests(uv_idle_t *idle)
 {
     struct actor_transport *transport = idle->data;
@@ -109,6 +153,7 @@ static void on_requests(uv_idle_t *idle)
     }
     transport->wants_ack = false;
     uv_idle_stop(idle);
+    restart_idle_timer(transport);
     mqtt_worker_flush(transport->worker);
 }
 
