@@ -130,13 +130,20 @@ static void play(struct mqtt_presence *presence, struct span line)
     free(name);
 }
 
+static bool shares_group(void *context, const json_t *about)
+{
+    (void)context;
+    return json_array_size(json_object_get(about, "groups")) > 0;
+}
+
 static void open_peers(void)
 {
     static const struct peers_ops ops = {.addresses_changed = ignore,
                                          .presence = on_presence,
                                          .presence_complete = ignore,
                                          .changed = on_changed,
-                                         .is_watched = is_watched};
+                                         .is_watched = is_watched,
+                                         .shares_group = shares_group};
     uv_loop_init(&loop);
     link_config = actor_link_config_new();
     actor_link_config_set_name(link_config, "self");

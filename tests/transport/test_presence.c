@@ -253,6 +253,40 @@ TEST(node_announces_again_after_the_will_of_its_previous_process)
     host_stop(&b);
 }
 
+#define MEMBER "{\"incarnation\":5,\"groups\":[\"g\"]}"
+
+static const struct {
+    const char *other;
+    int records; // of the member
+} replacements[] = {
+    {"{\"incarnation\":6,\"groups\":[]}", 2},
+    {"{\"incarnation\":6,\"groups\":[\"h\"]}", 1}, // the two would overwrite each other for ever
+    {"{\"incarnation\":5,\"groups\":[]}", 1},      // as if the member's own earlier record
+};
+
+TEST(member_restores_its_record_over_that_of_a_process_without_groups,
+     .loops = sizeof replacements / sizeof *replacements)
+{
+    struct host first, second, b;
+    mosquitto_run(&broker, "allow_anonymous true\n");
+    start_host(&b, "b");
+    start_host(&first, "a");
+    start_host(&second, "a");
+    announce(&first, MEMBER);
+    settle(&first);
+    announce(&second, replacements[_i].other);
+    for (int i = 0; i < 3; i++) {
+        settle(&second);
+        settle(&first);
+        settle(&b);
+    }
+    ck_assert_int_eq(count_lines(&b, "+a " MEMBER "\n"), replacements[_i].records);
+    ck_assert_int_eq(count_lines(&b, "+a "), replacements[_i].records + 1);
+    host_stop(&first);
+    host_stop(&second);
+    host_stop(&b);
+}
+
 // --- Queries -------------------------------------------------------------------------------------
 
 TEST(empty_query_makes_a_node_repeat_its_announcement)

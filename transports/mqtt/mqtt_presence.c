@@ -169,6 +169,22 @@ static void receive_announcement(struct mqtt_presence *p, const char *name, cons
     }
 }
 
+static bool has_no_group(const char *about)
+{
+    return strstr(about, "\"groups\":[]") != NULL;
+}
+
+// Rule J5: the record of a process without groups, such as a second copy that has found its name
+// taken, must not stay in the place of a member's. That process never restores its own.
+static bool hides_own_record(const struct mqtt_presence *p, const char *about)
+{
+    if (p->about == NULL || has_no_group(p->about) || !has_no_group(about)) {
+        return false;
+    }
+    // An earlier record of this process begins with the same pair, its incarnation.
+    return strncmp(about, p->about, strcspn(p->about, ",") + 1) != 0;
+}
+
 static void receive_own_topic(struct mqtt_presence *p, const void *bytes, size_t len)
 {
     char about[ABOUT_MAX + 1] = "";
@@ -179,7 +195,7 @@ static void receive_own_topic(struct mqtt_presence *p, const void *bytes, size_t
 
     // The will of this node's previous process, for example, clears the announcement.
     bool is_cleared = is_will(about);
-    if (is_cleared) {
+    if (is_cleared || hides_own_record(p, about)) {
         announce(p);
     }
     if (p->record_ops != NULL) {

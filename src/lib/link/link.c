@@ -542,6 +542,11 @@ static bool on_is_watched(void *context, const char *node)
     return peer_query_standing(context, node) != STANDING_NONE;
 }
 
+static bool on_shares_group(void *context, const struct json_t *about)
+{
+    return announce_shares_group(context, about);
+}
+
 static const struct peers_ops peers_ops = {
     .announce = announce_publish,
     .addresses_changed = on_addresses_changed,
@@ -550,6 +555,7 @@ static const struct peers_ops peers_ops = {
     .other_end = on_other_end,
     .changed = on_peer_changed,
     .is_watched = on_is_watched,
+    .shares_group = on_shares_group,
 };
 
 void link_replay_presence(struct actor_link *link, const struct link_group *handle)

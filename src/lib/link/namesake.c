@@ -33,7 +33,7 @@ static void report(struct actor_link *link)
         link->namesake.is_logged = true;
         link_log(link, ACTOR_LOG_WARNING,
                  "a process of another group also uses the node name %s on this broker, so the end "
-                 "of either one counts as the end of both; give each agent (--name) and each "
+                 "of either one can count as the end of both; give each agent (--name) and each "
                  "program its own name",
                  link->config.name);
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Detects a running process that has this agent's name in other groups. The two share one presence
-// record on the broker, so the end of either is reported as the end of both (rule J5).
+// record on the broker, so the end of either may be reported as the end of both (rule J5).
 #ifndef LIB_LINK_NAMESAKE_H
 #define LIB_LINK_NAMESAKE_H
 

@@ -40,6 +40,15 @@ bool peer_query_has_topic(const struct actor_link *link)
     return link->ops->lingers && link->ops->publish != NULL;
 }
 
+static bool has_metadata(const struct actor_link *link, const char *name, const char *group)
+{
+    if (!peers_has_metadata(&link->peers, name)) {
+        return false;
+    }
+    // A broker retains one record for each name, which may be a namesake's.
+    return link->announces_in_packets || !peers_has_foreign_record(&link->peers, name, group);
+}
+
 // Requests for several nodes' metadata that are sent together. `names` lists the nodes to ask on an
 // MQTT topic, and `text` lists those to ask in a packet to the group `handle`.
 struct batch {
@@ -95,7 +104,7 @@ static void on_timer(uv_timer_t *timer)
     {
         json_int_t queries = json_integer_value(json_object_get(entry, QUERIES_KEY));
         const char *group = json_string_value(json_object_get(entry, GROUP_KEY));
-        if (link->state != LINK_UP || peers_has_metadata(&link->peers, name)) {
+        if (link->state != LINK_UP || has_metadata(link, name, group)) {
             json_object_del(link->peer_query.missing, name);
         } else if (queries < QUERIES_MAX && batch.count < NAMES_MAX &&
                    add_query(link, &batch, name, group)) {
@@ -118,7 +127,7 @@ void peer_query_heard(struct actor_link *link, const char *group, struct name no
         return;
     }
     memcpy(name, node.text, node.len);
-    if (peers_has_metadata(&link->peers, name)) {
+    if (has_metadata(link, name, group)) {
         json_object_del(*missing, name);
     } else if (json_object_get(*missing, name) == NULL &&
                json_object_size(*missing) < MISSING_MAX && strcmp(name, link->config.name) != 0) {

@@ -25,6 +25,7 @@ enum { PEERS_MAX = 4096 };
 //   duplicate    another process with this name was reported, and never reported as gone
 //   confirmed    the announcement is trusted to show that the node is present (H1)
 //   expired      this process has left all groups here, while its announcement stayed
+//   namesake     on a broker, the entry of another process that also writes this name's record
 #define TEXT_KEY "text"
 #define INCARNATION_KEY "incarnation"
 #define KEEPALIVE_KEY "keepalive"
@@ -33,6 +34,7 @@ enum { PEERS_MAX = 4096 };
 #define DUPLICATE_KEY "duplicate"
 #define CONFIRMED_KEY "confirmed"
 #define EXPIRED_KEY "expired"
+#define NAMESAKE_KEY "namesake"
 #define LEASES_KEY "leases" // in an announcement: milliseconds for each of its groups
 #define SERIAL_KEY "serial" // sequence number of an encrypted announcement, for ordering
 #define STALE_KEY "stale"   // true if the node has restarted since its encrypted announcement
@@ -258,13 +260,24 @@ static bool is_kept(const struct peers *peers, const json_t *known)
     return peers->is_checked && known != NULL && link >= 0 && link != (json_int_t)peers->downs;
 }
 
+static json_int_t link_of(const json_t *known)
+{
+    return json_integer_value(json_object_get(known, LINK_KEY));
+}
+
 static void remove_peer(struct peers *peers, const char *name)
 {
     const json_t *known = json_object_get(peers->known, name);
     // The node may have restarted since a kept entry was stored.
     uint64_t incarnation = is_kept(peers, known) ? 0 : incarnation_of(known);
+    json_t *namesake = json_incref(json_object_get(known, NAMESAKE_KEY));
     notify(peers, (struct peers_presence){.name = name, .incarnation = incarnation});
     json_object_del(peers->known, name); // delete last: notify() may still read the entry
+
+    if (namesake != NULL && link_of(namesake) == (json_int_t)peers->downs) {
+        json_object_set(peers->known, name, namesake);
+    }
+    json_decref(namesake);
 }
 
 static bool is_reported(const struct peers *peers, const json_t *known)
@@ -299,12 +312,52 @@ static void forget_unwatched(struct peers *peers)
     }
 }
 
+static const char *find_unreported_namesake(const struct peers *peers)
+{
+    const char *name;
+    json_t *known;
+    json_object_foreach(peers->known, name, known)
+    {
+        const json_t *namesake = json_object_get(known, NAMESAKE_KEY);
+        if (namesake != NULL && !is_reported(peers, namesake)) {
+            return name;
+        }
+    }
+    return NULL;
+}
+
+// Forgets a node's namesake. If a will has put it in doubt, it is gone from those of its groups in
+// which the other process has not taken its place.
+static void remove_namesake(struct peers *peers, const char *name)
+{
+    json_t *known = json_object_get(peers->known, name);
+    const json_t *namesake = json_object_get(known, NAMESAKE_KEY), *group;
+    json_t *about = link_of(namesake) == IN_DOUBT ? about_of(namesake) : NULL;
+    json_t *other = about_of(known);
+    const struct actor_transport_peer gone = {.name = name, .incarnation = incarnation_of(about)};
+    json_object_del(known, NAMESAKE_KEY);
+
+    size_t index;
+    json_array_foreach(json_object_get(about, "groups"), index, group)
+    {
+        if (json_is_string(group) && !lists_group(other, json_string_value(group))) {
+            notify_group(peers, json_string_value(group), &gone);
+        }
+    }
+    json_decref(about);
+    json_decref(other);
+}
+
 void peers_remove_unreported(struct peers *peers)
 {
     char name[NAME_MAX_BYTES + 1];
     const char *unreported;
     peers->doubted[0] = '\0';
     forget_unwatched(peers);
+    while ((unreported = find_unreported_namesake(peers)) != NULL) {
+        snprintf(name, sizeof name, "%s", unreported);
+        remove_namesake(peers, name);
+    }
     while ((unreported = find_unreported(peers)) != NULL) {
         snprintf(name, sizeof name, "%s", unreported); // copy: remove_peer() frees the key
         remove_peer(peers, name);
@@ -326,7 +379,9 @@ static void remove_or_doubt(struct peers *peers, const char *name)
     json_object_del(peers->asked, name);
     // A process that has cleared its record may still be followed by its will.
     bool is_repeated = known != NULL && strcmp(name, peers->doubted) == 0;
-    bool is_ambiguous = is_repeated || json_is_true(json_object_get(known, DUPLICATE_KEY));
+    json_t *namesake = json_object_get(known, NAMESAKE_KEY);
+    bool is_ambiguous =
+        is_repeated || namesake != NULL || json_is_true(json_object_get(known, DUPLICATE_KEY));
     if (!is_ambiguous || is_kept(peers, known)) {
         remove_peer(peers, name);
         return;
@@ -334,6 +389,7 @@ static void remove_or_doubt(struct peers *peers, const char *name)
 
     snprintf(peers->doubted, sizeof peers->doubted, "%s", name);
     json_object_set_new(known, LINK_KEY, json_integer(IN_DOUBT));
+    json_object_set_new(namesake, LINK_KEY, json_integer(IN_DOUBT));
     if (!uv_is_active((uv_handle_t *)&peers->timer)) {
         uv_timer_start(&peers->timer, on_report_timeout, REPORT_TIMEOUT_MS, 0);
     } else if (uv_timer_get_due_in(&peers->timer) < REPORT_TIMEOUT_MIN_MS) {
@@ -377,41 +433,102 @@ static bool differs(const json_t *known, const json_t *new)
     return differs;
 }
 
-// Stores an announcement, and returns a new reference to its parsed form. Returns NULL if the text
-// is not a JSON object or the table is full.
-static json_t *store(struct peers *peers, const char *name, const char *text)
+static json_t *new_entry(const struct peers *peers, const char *text, const json_t *about)
 {
-    json_t *about = parse(text);
+    return json_pack("{s:s, s:I, s:I, s:i, s:o*}", TEXT_KEY, text, INCARNATION_KEY,
+                     (json_int_t)incarnation_of(about), LINK_KEY, (json_int_t)peers->downs,
+                     KEEPALIVE_KEY, keepalive_of(about), AGENT_KEY, agent_flag_of(about));
+}
+
+// Stores an announcement, which is `about` when parsed. Returns false if that is NULL or the table
+// is full.
+static bool store(struct peers *peers, const char *name, const char *text, const json_t *about)
+{
     const json_t *old = json_object_get(peers->known, name);
     if (about == NULL || (old == NULL && json_object_size(peers->known) >= PEERS_MAX)) {
-        json_decref(about);
-        return NULL;
+        return false;
     }
     bool is_answer = json_object_del(peers->asked, name) == 0;
     bool confirmed = is_answer || is_confirmed(peers, old, about), is_new = differs(old, about);
     bool has_expired = !is_answer && json_is_true(json_object_get(old, EXPIRED_KEY)) &&
                        incarnation_of(old) == incarnation_of(about);
     peers->has_unconfirmed |= !confirmed;
-    json_object_set_new(peers->known, name,
-                        json_pack("{s:s, s:I, s:I, s:b, s:b, s:b, s:i, s:o*}", TEXT_KEY, text,
-                                  INCARNATION_KEY, (json_int_t)incarnation_of(about), LINK_KEY,
-                                  (json_int_t)peers->downs, DUPLICATE_KEY,
-                                  is_duplicate(peers, old, about), CONFIRMED_KEY, confirmed,
-                                  EXPIRED_KEY, has_expired, KEEPALIVE_KEY, keepalive_of(about),
-                                  AGENT_KEY, agent_flag_of(about)));
+    json_t *entry = new_entry(peers, text, about);
+    json_object_set_new(entry, DUPLICATE_KEY, json_boolean(is_duplicate(peers, old, about)));
+    json_object_set_new(entry, CONFIRMED_KEY, json_boolean(confirmed));
+    json_object_set_new(entry, EXPIRED_KEY, json_boolean(has_expired));
+    json_object_set_new(peers->known, name, entry);
     if (is_new && trusted_entry(peers, name) == json_object_get(peers->known, name)) {
         peers->ops->changed(peers->context, name);
     }
-    return about;
+    return true;
 }
 
-static void store_and_notify(struct peers *peers, const char *name, const char *text)
+// Returns the entry of the last other process that has written the broker's record of this name on
+// this connection, or NULL.
+static json_t *find_namesake(const struct peers *peers, const char *name, const json_t *about)
 {
-    json_t *about = store(peers, name, text);
-    if (about != NULL &&
+    json_t *other = json_object_get(peers->known, name);
+    if (!peers->needs_confirmation || incarnation_of(about) == 0) {
+        return NULL;
+    }
+    if (incarnation_of(other) == incarnation_of(about)) {
+        other = json_object_get(other, NAMESAKE_KEY);
+    }
+    if (incarnation_of(other) == 0) {
+        return NULL;
+    }
+    return link_of(other) == (json_int_t)peers->downs || link_of(other) == IN_DOUBT ? other : NULL;
+}
+
+static bool shares_group(const struct peers *peers, const json_t *known)
+{
+    json_t *about = about_of(known);
+    bool is_shared = peers->ops->shares_group(peers->context, about);
+    json_decref(about);
+    return is_shared;
+}
+
+// Makes `member` the node's entry, and keeps the announcement of another process beside it.
+static void store_beside(struct peers *peers, const char *name, json_t *member, const char *text,
+                         const json_t *about)
+{
+    json_t *member_about = about_of(member);
+    bool is_new = differs(json_object_get(peers->known, name), member_about);
+    json_decref(member_about);
+
+    json_object_set_new(member, NAMESAKE_KEY, new_entry(peers, text, about));
+    json_object_set(peers->known, name, member);
+    peers->has_unconfirmed = true;
+    if (is_new && !peers->is_sealed) {
+        peers->ops->changed(peers->context, name);
+    }
+}
+
+static void store_and_notify(struct peers *peers, const char *name, const char *text,
+                             const json_t *about)
+{
+    if (store(peers, name, text, about) &&
         json_is_true(json_object_get(json_object_get(peers->known, name), CONFIRMED_KEY))) {
         notify_present(peers, name, about);
     }
+}
+
+static void on_announcement(struct peers *peers, const char *name, const char *text)
+{
+    json_t *about = parse(text);
+    json_t *namesake = json_incref(find_namesake(peers, name, about));
+    if (namesake == NULL) {
+        store_and_notify(peers, name, text, about);
+    } else if (shares_group(peers, namesake) && !peers->ops->shares_group(peers->context, about)) {
+        // Rule J5: a process outside this link's groups shows nothing about the member.
+        store_beside(peers, name, namesake, text, about);
+    } else {
+        store_and_notify(peers, name, text, about);
+        json_object_del(namesake, NAMESAKE_KEY);
+        json_object_set(json_object_get(peers->known, name), NAMESAKE_KEY, namesake);
+    }
+    json_decref(namesake);
     json_decref(about);
 }
 
@@ -436,9 +553,10 @@ static void on_group_report(struct peers *peers, const char *group,
 {
     json_t *old = json_object_get(json_object_get(peers->known, peer->name), GROUPS_KEY);
     json_t *groups = old != NULL ? json_incref(old) : json_object();
-    json_t *about = store(peers, peer->name, peer->about);
+    json_t *about = parse(peer->about);
+    bool is_stored = store(peers, peer->name, peer->about, about);
     notify_group(peers, group, peer);
-    if (about != NULL) {
+    if (is_stored) {
         json_object_set_new(groups, group, json_true());
     } else {
         json_object_del(groups, group);
@@ -520,9 +638,9 @@ void peers_store_metadata(struct peers *peers, const char *name, const char *tex
         return;
     }
     evict_if_full(&peers->known, name);
-    json_t *about = store(peers, name, text);
-    json_t *known = json_object_get(peers->known, name);
-    if (about != NULL && known != NULL) {
+    json_t *about = parse(text);
+    if (store(peers, name, text, about)) {
+        json_t *known = json_object_get(peers->known, name);
         json_object_set_new(known, LINK_KEY, json_integer(FROM_PACKET));
         json_object_set_new(known, CONFIRMED_KEY, json_false());
     }
@@ -554,7 +672,7 @@ void peers_on_report(struct peers *peers, const char *group,
     } else if (!peer->here) {
         remove_or_doubt(peers, peer->name);
     } else if (peer->about != NULL) {
-        store_and_notify(peers, peer->name, peer->about);
+        on_announcement(peers, peer->name, peer->about);
     }
 }
 
@@ -631,6 +749,15 @@ uint32_t peers_count(const struct peers *peers, const char *group)
         count += link == (json_int_t)peers->downs && may_list_group(known, quoted);
     }
     return count;
+}
+
+bool peers_has_foreign_record(const struct peers *peers, const char *node, const char *group)
+{
+    char quoted[NAME_MAX_BYTES + 3];
+    snprintf(quoted, sizeof quoted, "\"%s\"", group);
+    const json_t *known = json_object_get(peers->known, node);
+    // The first test only saves the parsing, which would be needed for each heartbeat.
+    return !may_list_group(known, quoted) && !shares_group(peers, known);
 }
 
 static int64_t stated_lease_ms(const json_t *about, const char *group)

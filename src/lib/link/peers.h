@@ -40,6 +40,8 @@ struct peers_ops {
     void (*changed)(void *context, const char *node);
     // Returns whether a group takes the node for a member, or is asking it.
     bool (*is_watched)(void *context, const char *node);
+    // Returns whether an announcement, which may be NULL, lists one of the link's groups.
+    bool (*shares_group)(void *context, const struct json_t *about);
 };
 
 struct peers {
@@ -150,6 +152,10 @@ enum peer_kind peers_kind(const struct peers *peers, const char *node);
 
 // Whether metadata of the node is stored, and is not known to be outdated.
 bool peers_has_metadata(const struct peers *peers, const char *node);
+
+// Whether the record of a node that was heard in `group` lists none of the link's groups. Another
+// process of that name may have written it (rule J5).
+bool peers_has_foreign_record(const struct peers *peers, const char *node, const char *group);
 
 // Returns a new reference to a node's metadata, a JSON object, or NULL if the node is unknown.
 struct json_t *peers_get_metadata(const struct peers *peers, const char *node);
