@@ -386,8 +386,9 @@ static bool link_has_worked(const struct engine *e, int64_t since_ns)
 static bool leader_has_failed(const struct engine *e, const struct lease_wait *wait)
 {
     const struct node *node = nodes_get(&e->nodes, wait->who);
-    // It is present and has sent `init` since its last heartbeat, so only its role has ended.
-    if (node->has_rejoined && node->present) {
+    // It has sent `init` since its last heartbeat, so only its role has ended. A node on Serf, or
+    // with a key, is never reported as present, but its end is noticed like any other member's.
+    if (node->has_rejoined && (node->present || has_server(e))) {
         return false;
     }
     // It has only just sent another message.
