@@ -203,6 +203,34 @@ TEST(tag_fills_the_agents_512_bytes_exactly, .loops = 2 * sizeof more_tags / siz
     stop_fake(&a);
 }
 
+#define LABELLED "\"incarnation\":5,\"tags\":{"
+#define LABEL_1 "\"site\":\"north, {east}\""
+#define LABEL_2 ",\"say\":\"\\\",\""
+
+static const struct {
+    const char *tag, *warning;
+} label_cuts[] = {
+    {MARKED LABELLED LABEL_1 LABEL_2 "}}", NULL},
+    {MARKED LABELLED LABEL_1 "}}", "no room for the last 1 of this node's labels"},
+    {MARKED LABELLED "}}", "no room for the last 2 of this node's labels"},
+    {MARKED "\"incarnation\":5}", "no room for the last 2 of this node's labels"},
+};
+
+TEST(labels_are_dropped_one_by_one_with_one_warning,
+     .loops = sizeof label_cuts / sizeof *label_cuts)
+{
+    struct host a;
+    prepare_fake(&a);
+    leave_room(strlen(label_cuts[_i].tag));
+    open_fake(&a);
+    announce(&a, "{" LABELLED LABEL_1 LABEL_2 "},\"addresses\":[\"10.0.0.1\",\"::2\"]}");
+    RUN_UNTIL(count_lines(fake.tag_changes, "actor/@/a ") == 2, SOON_MS);
+    ck_assert_msg(contains(fake.tag_changes, label_cuts[_i].tag), "%s", fake.tag_changes);
+    ck_assert_int_eq(count_lines(a.logs, "labels;"), label_cuts[_i].warning != NULL);
+    ck_assert(label_cuts[_i].warning == NULL || contains(a.logs, label_cuts[_i].warning));
+    stop_fake(&a);
+}
+
 TEST(truncated_tag_grows_when_a_neighbours_tag_vanishes)
 {
     struct host a;

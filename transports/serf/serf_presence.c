@@ -82,14 +82,15 @@ struct serf_presence {
     int open_handles;     // open timers and connections; the object is freed at 0
     bool is_up;           // the transport's link is up
     bool closing;
-    bool is_ready; // handshake and authentication are complete
-    bool listing;  // a request for the member list awaits its response
-    bool relist;   // the Serf members changed during a list request, so it must be repeated
-    int tagging;   // the number of requests to change Serf tags that await a response
-    int sets_left; // how often this node's tag has yet to be set
-    bool is_due;   // the next of those follows the next member list, which shows the room
-    bool cut;      // the announcement was truncated to fit the Serf tag, and that was logged
-    bool own_seen; // this node's Serf tag was found in the member list being received
+    bool is_ready;  // handshake and authentication are complete
+    bool listing;   // a request for the member list awaits its response
+    bool relist;    // the Serf members changed during a list request, so it must be repeated
+    int tagging;    // the number of requests to change Serf tags that await a response
+    int sets_left;  // how often this node's tag has yet to be set
+    bool is_due;    // the next of those follows the next member list, which shows the room
+    bool cut;       // the announcement was truncated to fit the Serf tag, and that was logged
+    int labels_cut; // how many labels that has dropped
+    bool own_seen;  // this node's Serf tag was found in the member list being received
     // The other tags of this node's agent, in the last whole member list and in the current one.
     struct tag_room room, next_room;
     // The last connection error, the last connection error logged, and the last tag error logged.
@@ -181,16 +182,22 @@ static void give_up_tag(struct serf_presence *p, const char *warning)
     }
 }
 
-static void note_length(struct serf_presence *p, size_t len)
+static void note_length(struct serf_presence *p, size_t len, int labels_cut)
 {
     size_t all = strlen(p->about);
-    if (len < all && !p->cut) {
+    if (labels_cut > p->labels_cut) {
+        host_log(p->config, ACTOR_LOG_WARNING,
+                 "the Serf agent's 512 bytes of tags have no room for the last %d of this node's "
+                 "labels; shorten the labels, or run fewer nodes on this agent",
+                 labels_cut);
+    } else if (len < all && !p->cut) {
         host_log(p->config, ACTOR_LOG_NOTICE,
                  "the Serf agent's tags have room for %zu of the %zu bytes that this node "
                  "announces; the announcement is truncated",
                  len, all);
     }
     p->cut = len < all;
+    p->labels_cut = labels_cut;
 }
 
 // Sets as much of the announcement as the member list has left room for.
@@ -199,8 +206,12 @@ static void set_tag(struct serf_presence *p)
     char about[ABOUT_MAX + 1], text[TAG_MAX];
     snprintf(about, sizeof about, "%s", p->about);
     format_tag(p, about, text);
+    int labels_cut = 0;
     while (!tag_room_fits(&p->room, p->key, text)) {
-        if (!tag_room_cut_last_pair(about)) {
+        enum tag_cut cut = tag_room_cut(about);
+        if (cut == TAG_CUT_LABEL) {
+            labels_cut++;
+        } else if (cut == TAG_CUT_NOTHING) {
             give_up_tag(p, "the Serf agent's 512 bytes of tags have no room for this node's "
                            "presence tag; delete other tags, or run fewer nodes on this agent");
             return;
@@ -210,7 +221,7 @@ static void set_tag(struct serf_presence *p)
     p->sets_left -= p->sets_left > 0;
     p->tagging++;
     serf_rpc_tag(p->rpc, p->key, text, NULL);
-    note_length(p, strlen(about));
+    note_length(p, strlen(about), labels_cut);
 }
 
 static void on_due(uv_timer_t *timer)
@@ -859,6 +870,7 @@ void serf_presence_up(struct serf_presence *p)
     p->is_up = true;
     p->logged_reason[0] = p->logged_tag_error[0] = '\0';
     p->cut = false;
+    p->labels_cut = 0;
     connect_rpc(p);
 }
 

@@ -32,9 +32,11 @@ bool tag_room_fits(const struct tag_room *room, const char *key, const char *tex
     return MAGIC_BYTES + header_bytes + all.bytes <= TAGS_MAX_BYTES;
 }
 
-bool tag_room_cut_last_pair(char *object)
+// Returns the last separator before a value of the outer object (`level` 1) or of an object or
+// array within it (2): a comma, or the opening bracket. Returns NULL if there is none.
+static char *find_last_separator(char *object, int level)
 {
-    char *comma = NULL;
+    char *separator = NULL;
     bool quoted = false;
     int depth = 0;
     for (char *at = object; *at != '\0'; at++) {
@@ -44,11 +46,30 @@ bool tag_room_cut_last_pair(char *object)
             quoted = !quoted;
         } else if (!quoted) {
             depth += (*at == '{' || *at == '[') - (*at == '}' || *at == ']');
-            comma = *at == ',' && depth == 1 ? at : comma;
+            if (depth == level && (*at == ',' || *at == '{' || *at == '[')) {
+                separator = at;
+            }
         }
     }
-    if (comma != NULL) {
-        memcpy(comma, "}", 2);
+    return separator;
+}
+
+enum tag_cut tag_room_cut(char *object)
+{
+    static const char labels[] = ",\"tags\":{\"";
+    char *pair = find_last_separator(object, 1);
+    if (pair == NULL || *pair != ',') {
+        return TAG_CUT_NOTHING;
     }
-    return comma != NULL;
+    if (strncmp(pair, labels, strlen(labels)) != 0) {
+        memcpy(pair, "}", 2);
+        return TAG_CUT_PAIR;
+    }
+
+    char *label = find_last_separator(object, 2);
+    if (*label != ',') {
+        label++; // the only label follows the opening brace, which stays
+    }
+    memcpy(label, "}}", 3);
+    return TAG_CUT_LABEL;
 }

@@ -18,7 +18,10 @@ void tag_room_add(struct tag_room *room, size_t key_len, size_t text_len);
 
 bool tag_room_fits(const struct tag_room *room, const char *key, const char *text);
 
-// Removes the last key-value pair of a JSON object. Returns false if there is at most one pair.
-bool tag_room_cut_last_pair(char *object);
+enum tag_cut { TAG_CUT_NOTHING, TAG_CUT_PAIR, TAG_CUT_LABEL };
+
+// Shortens an announcement, a valid and compact JSON object, by its last key-value pair. If that
+// pair has the labels, removes only the last label. The first pair always stays.
+enum tag_cut tag_room_cut(char *object);
 
 #endif

@@ -26,7 +26,7 @@ void receive_announce_request(struct link_group *handle, const char *about)
     }
     size_t prefix_len = strlen(ANNOUNCE_PREFIX), max = packet_tell_max(actor->link, actor->views);
     char *fitted = actor->guard != NULL && about[0] == '{'
-                       ? peers_fit_announcement(&actor->link->peers, max - prefix_len)
+                       ? announce_fit(actor->link, max - prefix_len)
                        : NULL;
     int len = snprintf(text, sizeof text, ANNOUNCE_PREFIX "%s", fitted != NULL ? fitted : about);
     free(fitted);

@@ -48,6 +48,20 @@ void announce_to_newcomer(struct actor_link *link)
     }
 }
 
+char *announce_fit(struct actor_link *link, size_t max)
+{
+    int labels_cut = 0;
+    char *text = peers_fit_announcement(&link->peers, max, &labels_cut);
+    if (labels_cut > 0 && !link->announcer.has_cut_labels) {
+        link->announcer.has_cut_labels = true;
+        link_log(link, ACTOR_LOG_WARNING,
+                 "an encrypted packet of this transport has no room for the last %d of this "
+                 "node's labels; shorten the labels",
+                 labels_cut);
+    }
+    return text;
+}
+
 // --- Announcing ----------------------------------------------------------------------------------
 
 // The transport needs a record to report this node's departure, but does not encrypt it.

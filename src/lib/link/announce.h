@@ -6,6 +6,7 @@
 #define LIB_LINK_ANNOUNCE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <uv.h>
 
 struct actor_link;
@@ -13,9 +14,10 @@ struct json_t;
 
 struct announcer {
     uv_timer_t timer;
-    int left;        // the number of packets still to send to each group
-    bool is_pending; // announce_node() must run in the next loop iteration
-    bool has_failed; // the last announcement failed; the error was logged
+    int left;            // the number of packets still to send to each group
+    bool is_pending;     // announce_node() must run in the next loop iteration
+    bool has_failed;     // the last announcement failed; the error was logged
+    bool has_cut_labels; // a packet has lacked labels; that was logged
 };
 
 void announce_open(struct actor_link *link);
@@ -34,6 +36,9 @@ void announce_link_up(struct actor_link *link);
 // it. Every member responds, so the packet is delayed randomly by up to a second. Does nothing
 // unless `announces_in_packets` is set.
 void announce_to_newcomer(struct actor_link *link);
+
+// Like peers_fit_announcement(), and warns once if labels do not fit.
+char *announce_fit(struct actor_link *link, size_t max);
 
 // The `announce` callback of struct peers_ops. `context` is the link.
 int announce_publish(void *context, const char *about);

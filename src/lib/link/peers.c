@@ -122,10 +122,10 @@ int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups, js
 
 // The list of this node's groups is always omitted if it has more than 16 entries, because the
 // metadata is sent once in every group.
-char *peers_fit_announcement(const struct peers *peers, size_t max)
+char *peers_fit_announcement(const struct peers *peers, size_t max, int *labels_cut)
 {
     enum { GROUPS_LISTED_MAX = 16 };
-    static const char *const optional[] = {"version", "groups", "addresses", "tags"};
+    static const char *const optional[] = {"version", "groups", "addresses"};
     json_t *about = json_loads(peers->announced, 0, NULL);
     json_object_set_new(about, SERIAL_KEY, json_integer((json_int_t)peers->serial));
     json_object_del(about, LEASES_KEY); // only a broker's record outlasts a node's connection
@@ -137,6 +137,17 @@ char *peers_fit_announcement(const struct peers *peers, size_t max)
          i++) {
         json_object_del(about, optional[i]);
     }
+
+    const struct actor_link_config *config = peers->config;
+    int labels = config->tag_count;
+    while (labels > 0 && json_dumpb(about, NULL, 0, JSON_COMPACT) > max) {
+        json_object_del(json_object_get(about, "tags"), config->tags[--labels].key);
+    }
+    *labels_cut = config->tag_count - labels;
+    if (json_dumpb(about, NULL, 0, JSON_COMPACT) > max) {
+        json_object_del(about, "tags");
+    }
+
     char *text = json_dumps(about, JSON_COMPACT);
     json_decref(about);
     return text;

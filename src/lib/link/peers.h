@@ -82,8 +82,9 @@ int peers_announce(struct peers *peers, uint64_t incarnation, struct json_t *gro
                    struct json_t *leases);
 
 // Returns this node's metadata for an encrypted packet, without the least important fields if the
-// text would exceed `max` bytes. The caller frees the result, which is NULL if memory runs out.
-char *peers_fit_announcement(const struct peers *peers, size_t max);
+// text would exceed `max` bytes. The labels go last, one by one, and `labels_cut` gets their
+// number. The caller frees the result, which is NULL if memory runs out.
+char *peers_fit_announcement(const struct peers *peers, size_t max, int *labels_cut);
 
 // Handles a transport's presence report for one group, or for all groups if `group` is NULL, and
 // emits the resulting notifications.
