@@ -8,6 +8,7 @@
 #include "core/lease/standby.h"
 #include "core/membership/doubt.h"
 #include "core/membership/node_cache.h"
+#include "core/roster.h"
 #include "core/steady/steady.h"
 #include "core/voting/voter.h"
 
@@ -32,6 +33,11 @@ int64_t engine_steady_until_ns(const struct engine *e)
 bool engine_awaits_silent_leader(const struct engine *e)
 {
     return e->now_ns >= standby_unanswered_ns(e);
+}
+
+bool engine_list_fits(const struct engine *e, struct name publisher)
+{
+    return roster_fits(e, publisher);
 }
 
 int64_t engine_lease_ns(const struct engine *e)

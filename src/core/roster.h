@@ -14,6 +14,9 @@ void roster_init_received(struct engine *e, const struct message *m);
 // sooner (rule S4).
 void roster_drained(struct engine *e);
 
+// Whether that node could publish a list of the members that this node knows.
+bool roster_fits(const struct engine *e, struct name publisher);
+
 // Publishes the member list if that is due.
 void roster_due(struct engine *e, struct effects *fx);
 

@@ -56,6 +56,17 @@ def log_of_a_group_without_candidates(world: World) -> None:
     check(not any(node.said("check that the transport") for node in nodes), [node.log for node in nodes])
 
 
+@case(seconds=90, timing=DEFAULTS, slack=0.02)
+def log_of_a_group_with_long_names(world: World) -> None:
+    """If the names leave no room for a member list, each node warns of that once, and none blames the transport."""
+    world.start_broker("allow_anonymous true", "max_packet_size 500")
+    nodes = [world.node(letter * 64, "--nodes", "2", "--client-id", letter) for letter in "abcdef"]
+    wait_until(now() + 90)
+    for node in nodes:
+        check(sum("shorten the node names" in line for line in node.log) == 1, node.log)
+        check(not node.said("check that the transport"), node.log)
+
+
 @case(seconds=20, timing=TOLERANT, long_lease=True)
 def log_of_a_burst(world: World) -> None:
     """Many joins or leaves share a few lines, which count them all and name those that fit."""

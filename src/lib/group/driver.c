@@ -126,6 +126,18 @@ static void log_note(struct actor *actor, enum note note, struct name node)
         return;
     }
 
+    // Nor is it at fault if the list is too long. Each turn holder would bring that warning again.
+    if (note == NOTE_VIEW_MISSED && !engine_list_fits(actor->engine, node)) {
+        note = NOTE_VIEW_TOO_LONG;
+        node = NAME_NONE;
+    }
+    if (note == NOTE_VIEW_TOO_LONG) {
+        if (actor->has_blamed_names) {
+            return;
+        }
+        actor->has_blamed_names = true;
+    }
+
     const char *text = text_for_log(actor, note);
     link_log(actor->link, level_of(actor, note), "%s: %s%s%.*s%s", actor->group, text,
              name_is_none(node) ? "" : " (", (int)node.len, name_is_none(node) ? "" : node.text,
@@ -208,13 +220,15 @@ static void cache_event(struct actor *actor, const struct event *event)
     case EVENT_SETUP:
         log_params_override(actor, event);
         break;
+    case EVENT_ROSTER:
+        actor->has_blamed_names = false;
+        break;
     case EVENT_SLOT:
     case EVENT_GOOD_NODE:
     case EVENT_RECOVER:
     case EVENT_LEAVE_CONFIRMED:
     case EVENT_SEND_ONLY:
     case EVENT_SHARDS:
-    case EVENT_ROSTER:
     case EVENT_STOPPING:
         break;
     }

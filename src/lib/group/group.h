@@ -125,6 +125,7 @@ struct actor {
     bool is_unacked;
     bool awaits_silent_leader; // as of the last step; the log has said so
     bool has_blamed_callback;  // the warning about a blocking callback has been logged
+    bool has_blamed_names;     // likewise NOTE_VIEW_TOO_LONG, since the last member list
     // Set by actor_retain_lease(): after stepping down as steady leader, this node keeps its lease
     // until the application has stopped its work (rule L7).
     bool retains_lease;
