@@ -128,6 +128,24 @@ TEST(a_forked_child_keeps_another_socket_with_that_descriptor)
     ck_assert_int_eq(close(fd), 0);
 }
 
+TEST(a_forked_child_closes_both_sockets_that_have_connected_at_once)
+{
+    struct mqtt_socket of_paho = {0};
+    struct endpoint at;
+    endpoint_from_ip(&at, "127.0.0.1", broker.port);
+    const struct mqtt_address address = {.socket = at.address, .len = at.len};
+    int older = mqtt_connect_socket(&address, SOON_MS);
+    mqtt_socket_prepare(&of_paho);
+    int one = mqtt_connect_socket(&address, SOON_MS);
+    int other = mqtt_connect_socket(&address, SOON_MS);
+    ck_assert(older >= 0 && one >= 0 && other >= 0);
+    mqtt_socket_configure(&of_paho, &address, 1);
+
+    mqtt_socket_close_inherited(&of_paho);
+    ck_assert(fcntl(one, F_GETFD) < 0 && fcntl(other, F_GETFD) < 0);
+    ck_assert_int_eq(close(older), 0);
+}
+
 // --- The program's own client --------------------------------------------------------------------
 
 struct client {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "broker_socket.h"
+#include "transports/common/forks.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -90,6 +91,9 @@ void mqtt_socket_prepare(struct mqtt_socket *socket)
 {
     unsigned port;
     socket->fd = -1;
+    forks_block();
+    socket->candidate_count = 0;
+    forks_unblock();
     memset(socket->old_ports, 0, sizeof socket->old_ports);
     DIR *descriptors = open_descriptors();
     if (descriptors == NULL) {
@@ -99,6 +103,17 @@ void mqtt_socket_prepare(struct mqtt_socket *socket)
         socket->old_ports[port / 8] |= (uint8_t)(1U << port % 8);
     }
     closedir(descriptors);
+}
+
+static void add_candidate(struct mqtt_socket *socket, int fd, unsigned port)
+{
+    forks_block();
+    if (socket->candidate_count < MQTT_CANDIDATES_MAX) {
+        socket->candidates[socket->candidate_count].fd = fd;
+        socket->candidates[socket->candidate_count].port = port;
+        socket->candidate_count++;
+    }
+    forks_unblock();
 }
 
 void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address *peers,
@@ -115,6 +130,7 @@ void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address
         if (!is_old && is_connected_to(fd, peers, count) && !has_linger(fd)) {
             fcntl(fd, F_SETFD, FD_CLOEXEC);
             mqtt_socket_disable_delay(fd);
+            add_candidate(socket, fd, port);
             socket->fd = ++found == 1 ? fd : -1;
         }
     }
@@ -194,6 +210,14 @@ void mqtt_socket_close_inherited(struct mqtt_socket *socket)
     if (port != 0 && port == local_port(socket->abort_fd)) {
         close(socket->abort_fd);
     }
+
+    // Links that connect to one broker at the same time cannot tell their sockets apart.
+    for (int i = 0; socket->fd < 0 && i < socket->candidate_count; i++) {
+        if (socket->candidates[i].port == local_port(socket->candidates[i].fd)) {
+            close(socket->candidates[i].fd);
+        }
+    }
+    socket->candidate_count = 0;
 }
 
 bool mqtt_socket_count_bytes(int fd, unsigned port, struct mqtt_traffic *traffic)

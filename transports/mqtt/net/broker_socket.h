@@ -13,11 +13,19 @@ struct mqtt_traffic {
     uint64_t sent, received;
 };
 
+enum { MQTT_CANDIDATES_MAX = 16 };
+
 struct mqtt_socket {
     int fd;                       // owned by Paho; -1: not identified
     int abort_fd;                 // see mqtt_socket_abort_on_close()
     _Atomic unsigned abort_port;  // its local port, or 0; set on Paho's thread
     uint8_t old_ports[65536 / 8]; // bit set of the local ports in use before the connect
+    // The sockets that mqtt_socket_configure() could not tell apart; written with forks blocked.
+    struct {
+        int fd;
+        unsigned port;
+    } candidates[MQTT_CANDIDATES_MAX];
+    int candidate_count;
 };
 
 // Records the process's existing sockets, so that mqtt_socket_configure() skips them. Call before
@@ -44,8 +52,8 @@ void mqtt_socket_abort_on_close(struct mqtt_socket *socket, int fd);
 // before closing. Paho may have closed the descriptor already.
 void mqtt_socket_prepare_close(struct mqtt_socket *socket);
 
-// Closes that connection's descriptor in a child of fork(), unless Paho has closed it already.
-// Async-signal-safe.
+// Closes that connection's descriptor in a child of fork(), unless Paho has closed it already. If
+// it was not identified, closes all that matched. Async-signal-safe.
 void mqtt_socket_close_inherited(struct mqtt_socket *socket);
 
 // Reads the bytes that the connection `fd` has sent and received, with IP and TCP headers. Returns
