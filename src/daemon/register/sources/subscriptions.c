@@ -90,7 +90,7 @@ static struct subscription *find_suspect(const struct subscriptions *set, int64_
 {
     // RabbitMQ refuses first and then disconnects, when the next filter may already be requested.
     if (now_ns < set->refused_until_ns) {
-        return &set->all[set->refused];
+        return subscriptions_find(set, set->refused);
     }
     for (size_t i = 0; i < set->count; i++) {
         if (set->all[i].is_optional && set->all[i].state == FILTER_REQUESTED) {
@@ -154,7 +154,7 @@ const struct subscription *subscriptions_event(struct subscriptions *set,
         const char *code = strrchr(event->reason, '('); // the text before it repeats the filter
         fail(answered, code != NULL ? code : "(refused)", now_ns);
         if (answered->is_optional) {
-            set->refused = (size_t)(answered - set->all);
+            set->refused = answered->filter;
             set->refused_until_ns = now_ns + CLOSE_MS * NS_PER_MS;
         }
     }

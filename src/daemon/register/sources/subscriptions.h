@@ -24,7 +24,7 @@ struct subscriptions {
     struct subscription *all;
     size_t count;
     bool is_up;
-    size_t refused;           // the index of the optional filter that was last refused
+    const char *refused;      // the optional filter that was last refused
     int64_t refused_until_ns; // its refusal explains a disconnection until then; 0: none does
     bool explains_loss;       // an optional filter has ended the last connection, and now waits
 };
