@@ -965,6 +965,41 @@ static void pass_night(void)
     check_true();
 }
 
+static void toggle_programs(void)
+{
+    for (int program = trial.agents; program < trial.count; program++) {
+        if (world_is_running(trial.world, program)) {
+            apply_fault(program, draw(2) == 0 ? KILL : STOP);
+        } else {
+            repair(program);
+        }
+    }
+}
+
+// All agents get their backups, and the programs are again as those have them (rule R16).
+static void restore_agents(void)
+{
+    static struct register_entry backups[NODES_MAX][NODES_MAX + 1];
+    for (int i = 0; i < trial.agents; i++) {
+        memcpy(backups[i], trial.nodes[i].memory, sizeof *backups);
+    }
+    toggle_programs();
+    check_true();
+
+    for (int i = 0; i < trial.agents; i++) {
+        apply_fault(i, draw(2) == 0 ? KILL : STOP);
+        run_for(2 * GAP_NS);
+    }
+    toggle_programs();
+    run_for(2 * GAP_NS);
+    for (int i = 0; i < trial.agents; i++) {
+        memcpy(trial.nodes[i].memory, backups[i], sizeof *backups);
+        repair(i);
+        trial.nodes[i].members.is_restored = true;
+    }
+    check_true();
+}
+
 // In the end all agents return, and some programs stay dead.
 static void play_with_registers(enum kind kind, uint64_t seed)
 {
@@ -993,6 +1028,9 @@ static void play_with_registers(enum kind kind, uint64_t seed)
         check_once(0);
     }
     count_repeats();
+    if (kind != EXACT && !is_lossy() && seed % 2 == 0) {
+        restore_agents();
+    }
     if (trial.agents > 1) {
         replace_agent();
     }

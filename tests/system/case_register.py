@@ -2,11 +2,12 @@
 """The members in the register: what a subscriber sees through restarts of the broker and of agents."""
 
 import json
+import shutil
 import signal
 
 import api
 from cases import case
-from clock import check, now
+from clock import check, now, wait_until
 from subscriber import Subscriber, read_state, stored_agent
 from world import TOLERANT, World
 
@@ -135,6 +136,29 @@ def register_outlasts_the_agent(world: World) -> None:
     await_timeout(world)
     topic.expect_nothing()
     check(file.stat().st_mtime_ns == written, "an idle agent has written its register")
+
+
+@case(seconds=40, timing=TOLERANT, long_lease=True)
+def restored_agent_repeats_the_members_events(world: World) -> None:
+    """The only agent's backup lacks its own leave and that of a member. Both get their joins."""
+    world.start_broker()
+    topic, file = Subscriber(world), world.dir / "a" / "g+a.journal" / "0000000000000001.jsonl"
+    agent, member = stored_agent(world, "a"), program(world, "x")
+    topic.expect("join", "ax")
+    await_timeout(world)
+    check(stored_as_online(file) == set("ax"), "the rows are not stored")
+    shutil.copytree(world.dir / "a", world.dir / "backup")
+    member.kill()
+    topic.expect("leave", "x")
+    wait_until(now() + 5)  # a copy is recognized by being younger than its content
+    agent.terminate()
+    topic.expect("leave", "a")
+    agent.wait(5)
+    shutil.rmtree(world.dir / "a")
+    shutil.copytree(world.dir / "backup", world.dir / "a")
+    stored_agent(world, "a")
+    program(world, "x")
+    topic.expect("join", "ax", 30)
 
 
 @case(seconds=30, timing=TOLERANT, long_lease=True)

@@ -695,6 +695,55 @@ TEST(reinstalled_agent_does_not_trust_the_file_of_a_returning_one)
     ck_assert_ptr_nonnull(strstr(world.topic, "+b"));
 }
 
+CASE("R16: members");
+
+// The agent stops, and starts with the rows of `backup`.
+static void restore(struct agent *agent, const struct agent *backup)
+{
+    start(agent, true);
+    for (uint32_t i = 0; i < backup->members.names.used; i++) {
+        const struct register_entry *entry = &backup->memory[i];
+        register_restore(&agent->members.names, entry->name, &entry->row, agent->members.facts.now);
+    }
+    agent->members.is_restored = true;
+    member_register_resume(&agent->members);
+    see(agent, agent->members.facts.self, NAME_NEW);
+}
+
+// The backups lack the leave of x, and the return of y.
+TEST(restored_agent_repeats_the_last_events_unless_another_has_them, .loops = 3)
+{
+    enum { ALONE, BOTH_RESTORED, BESIDE_A_PUBLISHER };
+    static struct agent backups[2];
+    start_pair(true, _i != ALONE);
+    show("y", NAME_NEW);
+    run(5);
+    show("y", NAME_LOST);
+    run(5);
+    memcpy(backups, agents, sizeof backups);
+    show("x", NAME_LOST);
+    show("y", NAME_NEW);
+    run(5);
+
+    world.topic[0] = '\0';
+    b->is_running = _i == BESIDE_A_PUBLISHER;
+    restore(a, &backups[0]);
+    if (_i == BOTH_RESTORED) {
+        restore(b, &backups[1]);
+    }
+    FOR_AGENTS (agent) {
+        see(a, agent->members.facts.self, NAME_NEW);
+        see(agent, "a", NAME_NEW);
+    }
+    show("x", NAME_NEW);
+    show("y", NAME_LOST);
+    run(4 * TIMEOUT_GAPS);
+
+    ck_assert_ptr_nonnull(strstr(world.topic, "+x"));
+    ck_assert_ptr_nonnull(strstr(world.topic, "-y"));
+    ck_assert_int_eq(strstr(world.topic, "+a") != NULL, _i != BESIDE_A_PUBLISHER);
+}
+
 // --- T9: writers ---------------------------------------------------------------------------------
 
 CASE("T9: writer");

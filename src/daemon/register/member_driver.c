@@ -547,6 +547,7 @@ bool member_driver_open(struct group_register *self)
         return false;
     }
     bool has_memory = register_journal_load(self, JOURNAL_MEMBERS);
+    self->members.is_restored = journal_take_copy_notice(self->group->journal);
     member_register_resume(&self->members);
     self->members.facts.is_stored = self->member_store.is_intact;
     return has_memory;

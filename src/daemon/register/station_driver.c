@@ -303,7 +303,7 @@ bool station_driver_open(struct group_register *self)
         return false;
     }
     self->stations.is_new = register_next(&self->station_register.names, NULL) == NULL;
-    self->stations.is_restored = journal_take_copy_notice(self->group->journal);
+    self->stations.is_restored = self->members.is_restored;
     self->hearing.is_from_copy = self->stations.is_restored;
     if (self->stations.is_restored) {
         log_printf(ACTOR_LOG_NOTICE,

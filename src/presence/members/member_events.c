@@ -71,6 +71,23 @@ void member_events_doubt_join(struct member_register *m, struct register_entry *
     change_topic(m, entry, topic);
 }
 
+void member_events_doubt_all(struct member_register *m)
+{
+    FOR_ENTRIES (entry, &m->names) {
+        struct topic_end topic = entry->row.topic;
+        if (entry->member.is_confirmed || topic.made_ms == 0) {
+            continue;
+        }
+        // Rule R9: a removed name gets no further leave.
+        if (entry->row.state == NAME_FORGOTTEN) {
+            continue;
+        }
+
+        topic.is_doubted = true;
+        change_topic(m, entry, topic);
+    }
+}
+
 void member_events_interrupt(struct member_register *m)
 {
     m->events.count = 0;

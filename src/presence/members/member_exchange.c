@@ -41,8 +41,9 @@ enum {
 // the traits of every agent, so this one sends its own again.
 enum { TRAITS_MISSED = UINT16_MAX + 1 };
 
-// The header's flags: more rows follow, and the sender's rows lack nothing (rule T8).
-enum { HAS_MORE = 1, IS_COMPLETE = 2 };
+// The header's flags: more rows follow, the sender's rows lack nothing (rule T8), and they are from
+// a backup (rule R16).
+enum { HAS_MORE = 1, IS_COMPLETE = 2, IS_RESTORED = 4 };
 enum tlv_type { TLV_ROW, TLV_REQUEST, TLV_RESPONSE };
 
 // --- Digests -------------------------------------------------------------------------------------
@@ -258,9 +259,15 @@ void member_exchange_receive(struct member_register *m, const char *sender, cons
     }
 
     // Rule T4: each message has its sender's traits, and may arrive before the sender's join.
+    const unsigned traits = (unsigned)be_load(message + PREFIX_BYTES, TRAITS_BYTES);
     struct register_entry *agent = rows_find_or_add(m, sender);
     if (agent != NULL) {
-        rows_set_traits(m, agent, (unsigned)be_load(message + PREFIX_BYTES, TRAITS_BYTES));
+        rows_set_traits(m, agent, traits);
+    }
+    // Rule R16: another publishing agent has the events since the backup, unless it is restored
+    // too.
+    if ((traits & TRAIT_TOPIC) != 0 && (message[FLAGS_AT] & IS_RESTORED) == 0) {
+        m->is_restored = false;
     }
 
     for (size_t at = HEADER_BYTES; at + TLV_HEADER_BYTES <= len;) {
@@ -347,6 +354,9 @@ static void send_message(struct member_register *m, struct member_tell *message,
     }
     if (m->is_complete) {
         flags |= IS_COMPLETE;
+    }
+    if (m->is_restored) {
+        flags |= IS_RESTORED;
     }
 
     m->exchange.traits = agents_own_traits(m);

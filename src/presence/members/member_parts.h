@@ -171,6 +171,9 @@ void member_events_interrupt(struct member_register *m);
 // Rule T8: marks a present member's join as in doubt, unless its row is confirmed.
 void member_events_doubt_join(struct member_register *m, struct register_entry *entry);
 
+// Rule R16: marks each member's last event as in doubt, unless its row is confirmed.
+void member_events_doubt_all(struct member_register *m);
+
 int64_t member_events_run(struct member_register *m); // returns when to call it again
 void member_events_stop(struct member_register *m);
 

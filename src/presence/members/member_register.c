@@ -400,11 +400,15 @@ static void on_presence_record(struct member_register *m, const char *name)
     }
 }
 
-// Decides, a timeout after the start, whether this agent must publish its own join again (rule T8).
+// Decides, a timeout after the start, which events this agent must publish again (rule T8).
 static void end_start(struct member_register *m)
 {
     struct register_entry *own = register_find(&m->names, m->facts.self);
-    m->is_starting = false;
+    // Rule R16: this agent may have published any event since its backup was made.
+    if (m->is_restored && m->facts.has_topic) {
+        member_events_doubt_all(m);
+    }
+    m->is_starting = m->is_restored = false;
     if (own == NULL || !m->facts.has_topic) {
         return;
     }

@@ -86,8 +86,8 @@ struct member_tell {
     uint8_t bytes[MEMBER_TELL_MAX_BYTES];
 };
 
-// Initialize with zeros, `names`, `ops` and a random `seed`. Then restore the stored rows, and call
-// member_register_resume().
+// Initialize with zeros, `names`, `ops` and a random `seed`. Then restore the stored rows, set
+// `is_restored` if they may be a backup, and call member_register_resume().
 struct member_register {
     struct name_register names;
     const struct member_register_ops *ops;
@@ -95,6 +95,8 @@ struct member_register {
     uint64_t seed;
     bool is_list_outdated; // the topic `members` must be written again; the caller resets this
     bool has_overflowed;   // a change was dropped for lack of room; the caller resets this
+    // Rule R16: the rows are from a backup, and no publishing agent with newer ones has been heard.
+    bool is_restored;
 
     int64_t started_ns;     // the time of the first step with a link
     int64_t stepped_ns;     // the time of the last step with a link; 0: none

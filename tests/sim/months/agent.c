@@ -366,7 +366,7 @@ void agent_start(struct agent *agent)
     load(agent);
     member_register_resume(&agent->members);
     agent->stations.is_new = register_next(table_of(agent, true), NULL) == NULL;
-    agent->stations.is_restored = agent->disk.is_copy;
+    agent->members.is_restored = agent->stations.is_restored = agent->disk.is_copy;
     agent->disk.is_copy = false;
 }
 
