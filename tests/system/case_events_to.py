@@ -109,7 +109,8 @@ def site_behind_one_sim_card(world: World) -> None:
     sent = re.findall(r"Received (\w+) from actord-gw", broker.log.read_text()[before:])
     check(set(sent) == {"PINGREQ"} and len(sent) <= 6, f"in six idle minutes the gateway has sent {sent}")
     agents["pump1"].kill()
-    topic.expect("leave", ["north-pump1"], 45)
+    (leave,) = topic.expect("leave", ["north-pump1"], 45)
+    check(leave.get("tags") == {"site": "north"}, f"the event topic has {leave}")
     agents["gw"].freeze()
     topic.expect("leave", ["gw"], 220)
 

@@ -241,10 +241,13 @@ struct actor_event register_event(const struct group_register *self, const struc
 // them.
 struct json_t *register_absence_json(const struct register_row *row);
 
+// Adds the station's `tags` to an event, if it has any.
+void register_add_tags(struct json_t *event, const struct register_entry *station);
+
 // Publishes on the event topic. `station` is NULL for a member. Returns false if the connection has
 // not taken the event.
 bool register_publish(struct group_register *self, const struct actor_event *event, uint64_t id,
-                      const struct register_row *station);
+                      const struct register_entry *station);
 
 // Returns `state`, `since`, `seen`, `earlier`, `reason` and `until`, as on the state topic.
 struct json_t *register_describe(const struct register_entry *entry);

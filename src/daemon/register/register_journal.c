@@ -95,10 +95,8 @@ static void write_more(const struct register_entry *entry, const struct register
     if (news->has_left_earlier) {
         json_object_set_new(more, "earlier", json_true());
     }
-    if (news->is_station && entry->details != NULL) {
-        json_t *details = json_loads(entry->details, 0, NULL);
-        json_object_set(more, "tags", json_object_get(details, "tags"));
-        json_decref(details);
+    if (news->is_station) {
+        register_add_tags(more, entry);
     }
     size_t len = json_dumpb(more, text, JOURNAL_MORE_BYTES, JSON_COMPACT);
     text[len < JOURNAL_MORE_BYTES ? len : 0] = '\0';

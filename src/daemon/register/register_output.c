@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { EXTRA_BYTES = 128 };
+// The stored details are compact, and grow by their blanks in an event.
+enum { EXTRA_BYTES = 2 * REPORT_MAX_BYTES };
 
 struct register_topic register_topic(const struct group_register *self, const char *level,
                                      const char *name)
@@ -51,10 +52,10 @@ json_t *register_absence_json(const struct register_row *row)
 
 // Returns the keys that an event on the topic has about its name's absence.
 static json_t *absence_keys(const struct group_register *self, const struct actor_event *event,
-                            const struct register_row *station)
+                            const struct register_entry *station)
 {
     if (station != NULL) {
-        return register_absence_json(station);
+        return register_absence_json(&station->row);
     }
     if (event->type != ACTOR_EVENT_LEAVE) {
         return json_object();
@@ -67,26 +68,49 @@ static json_t *absence_keys(const struct group_register *self, const struct acto
     return json_pack("{s:b}", "earlier", true);
 }
 
+void register_add_tags(json_t *event, const struct register_entry *station)
+{
+    if (station->details != NULL) {
+        json_t *details = json_loads(station->details, 0, NULL);
+        json_object_set(event, "tags", json_object_get(details, "tags"));
+        json_decref(details);
+    }
+}
+
 // Writes the event with further keys. Returns false if it is too long.
 static bool encode(const struct group_register *self, const struct actor_event *event, uint64_t id,
-                   const struct register_row *station,
+                   const struct register_entry *station,
                    char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES])
 {
-    char absence[EXTRA_BYTES / 2] = "";
-    json_t *keys = absence_keys(self, event, station);
-    json_dumpb(keys, absence, sizeof absence - 1, JSON_EMBED);
-    json_decref(keys);
-    int len = actor_event_json(event, json, ACTOR_EVENT_JSON_MAX);
-    if (len > 0) {
-        snprintf(json + len - 1, EXTRA_BYTES, "%s, \"id\": \"%016" PRIx64 "\"%s%s}",
-                 station != NULL ? ", \"station\": true" : "", id, absence[0] != '\0' ? ", " : "",
-                 absence);
+    const int len = actor_event_json(event, json, ACTOR_EVENT_JSON_MAX);
+    if (len <= 0) {
+        return false;
     }
-    return len > 0;
+
+    json_t *keys = json_object();
+    if (station != NULL) {
+        json_object_set_new(keys, "station", json_true());
+    }
+    json_object_set_new(keys, "id", json_sprintf("%016" PRIx64, id));
+    json_object_update_new(keys, absence_keys(self, event, station));
+    if (station != NULL) {
+        register_add_tags(keys, station);
+    }
+
+    // The keys replace the event's closing brace, and a blank replaces their opening one.
+    const size_t keys_len = json_dumpb(keys, json + len, EXTRA_BYTES - 1, 0);
+    json_decref(keys);
+    if (keys_len == 0 || keys_len >= EXTRA_BYTES) {
+        return false;
+    }
+    json[len - 1] = ',';
+    json[len] = ' ';
+    json[(size_t)len + keys_len] = '\0';
+    return true;
 }
 
 bool register_publish(struct group_register *self, const struct actor_event *event, uint64_t id,
-                      const struct register_row *station)
+                      const struct register_entry *station)
 {
     const struct register_topic topic = register_topic(self, "event", NULL);
     char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES];

@@ -31,7 +31,7 @@ static bool publish(void *context, const struct register_entry *entry)
         change.time.ms = entry->row.since_ms;
     }
     const struct actor_event event = register_event(context, &change);
-    return register_publish(context, &event, station_event_id(entry), &entry->row);
+    return register_publish(context, &event, station_event_id(entry), entry);
 }
 
 static void emit(void *context, const struct register_entry *entry, bool is_initial)
