@@ -298,6 +298,10 @@ bool directory_restore_lost(struct directory *directory, int64_t clock_ms)
         if (node->lost_ms == 0 || node->lost_ms < clock_ms) {
             continue;
         }
+        // The library still holds the `peer` event, and decides when the member is absent.
+        if (node->available) {
+            continue;
+        }
         node->available = node->is_unconfirmed = true;
         node->since_ms = node->earlier_since_ms;
         node->lost_ms = 0;

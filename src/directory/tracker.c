@@ -113,7 +113,8 @@ static void on_link_up(struct tracker *tracker, struct agent_group *group)
 }
 
 // A broker that stops publishes the wills of its clients just before it closes this connection.
-// Members that were lost within the last gap have therefore probably not failed.
+// Members that were lost within the last gap have therefore probably not failed, even if the
+// library has not held their `peer` events for so long.
 static void on_link_down(struct tracker *tracker, struct agent_group *group)
 {
     struct actor_times times;

@@ -88,8 +88,8 @@ def hosts_file_outlasts_broker(world: World) -> None:
         world.broker.wait(5)
         for name in names:
             world.await_event("link-down", 5, after=stopped, node=nodes[name])
-        check(any(not peer["here"] for peer in world.events("peer", stopped)), "the broker has published no will")
         wait_until(now() + 10)
+        check(all(peer["here"] for peer in world.events("peer", stopped)), "a will has removed a name")
         check(all_list(names), [(world.dir / name).read_text() for name in names])
         nodes[names[-1]].kill()
         world.broker.start()

@@ -17,7 +17,8 @@ static struct actor_link *node;
 static struct actor_config *config;
 static struct actor *actor;
 static char seen[256];
-static bool is_answering, frees_at_leave;
+static bool is_answering, frees_at_leave, notes_peers;
+static int64_t since_ms; // of the last `peer`
 
 // Replaces libc's function, also for the library.
 int clock_gettime(clockid_t clock, struct timespec *now)
@@ -52,6 +53,16 @@ static void on_event(void *context, struct actor *of, const struct actor_event *
         size_t used = strlen(seen);
         snprintf(seen + used, sizeof seen - used, "%s %s %s;", actor_event_name(event->type),
                  event->member, event->reason);
+    }
+    if (event->type == ACTOR_EVENT_PEER && notes_peers) {
+        char about[128];
+        size_t used = strlen(seen);
+        snprintf(seen + used, sizeof seen - used, "%c%s %s;", event->here ? '+' : '-',
+                 event->member, event->uuid);
+        ck_assert_int_gt(actor_peer_about(node, event->member, about, sizeof about), 0);
+    }
+    if (event->type == ACTOR_EVENT_PEER) {
+        since_ms = event->since_ms;
     }
     if (event->type == ACTOR_EVENT_LEAVE && frees_at_leave) {
         actor_free(of);
@@ -101,7 +112,7 @@ static void set_up(void)
     now_ns = 1000 * NS_PER_S;
     requested_ns = 0;
     is_answering = true;
-    frees_at_leave = false;
+    frees_at_leave = notes_peers = false;
     actor = NULL;
     actor_link_config_set_transport(to, &broker);
     actor_link_config_set_name(to, "a");
@@ -161,6 +172,51 @@ TEST(crash_waits_for_a_third_of_the_gap_and_the_brokers_answer, .loops = 2)
     EXPECT("");
     pass_ms(40);
     EXPECT("leave b lost;");
+}
+
+// --- Held `peer` events ---
+
+#define RECORD_WITH(fields) "{\"uuid\":\"u\"," fields "\"groups\":[\"default\"]}"
+
+static void note_peers_beside_b(const char *record)
+{
+    start_beside_b();
+    report("b", record);
+    notes_peers = true;
+}
+
+TEST(peer_of_a_lost_member_waits_for_a_quarter_of_the_gap_and_precedes_its_leave)
+{
+    note_peers_beside_b(RECORD_WITH(""));
+    report("b", NULL);
+    pass_ms(360);
+    EXPECT("");
+    pass_ms(30);
+    EXPECT("-b u;");
+    pass_ms(150);
+    EXPECT("leave b lost;");
+}
+
+TEST(peer_is_dropped_if_the_member_returns_with_the_broker)
+{
+    note_peers_beside_b(RECORD_WITH(""));
+    const int64_t joined_ms = since_ms;
+    restart_broker();
+    pass_ms(9000);
+    report("b", RECORD_WITH(""));
+    pass_ms(2000);
+    EXPECT("+b u;");
+    ck_assert_int_eq(since_ms, joined_ms);
+}
+
+TEST(peer_waits_for_a_cycle_or_the_announced_delay_after_a_reconnection, .loops = 2)
+{
+    note_peers_beside_b(_i == 0 ? RECORD_WITH("") : RECORD_WITH("\"retry\":60,"));
+    restart_broker();
+    pass_ms(_i == 0 ? 9900 : 61400);
+    EXPECT("");
+    pass_ms(200);
+    EXPECT("-b u;");
 }
 
 // --- Farewells and late leaves (rule J2) ---

@@ -439,6 +439,14 @@ TEST(a_hosts_file_keeps_foreign_lines, .loops = sizeof hosts_files / sizeof *hos
     free(twice);
 }
 
+TEST(member_with_a_held_event_does_not_expire)
+{
+    update_peer("held", true, "10.0.0.1");
+    directory_note_lost(directory, "held", 1000);
+    ck_assert(!directory_restore_lost(directory, 1000));
+    ck_assert(!directory_expire_unconfirmed(directory, clock_ms));
+}
+
 TEST(only_recently_lost_members_are_restored)
 {
     static const char *const names[] = {"early", "late", "stopped"};

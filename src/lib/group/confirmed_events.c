@@ -54,16 +54,6 @@ static void drop(void *context, struct register_entry *entry)
 
 // --- Facts ---------------------------------------------------------------------------------------
 
-// Only a broker sends wills, and only the failure of the group's single transport can make all
-// members leave at once.
-static bool has_only_broker(const struct actor_link *link)
-{
-    if (link->bond != NULL || link->ops->publish == NULL) {
-        return false;
-    }
-    return link->ops->proves && link->ops->prove != NULL;
-}
-
 // Call this before step().
 static void update_facts(struct confirmed_events *self)
 {
@@ -80,7 +70,7 @@ static void update_facts(struct confirmed_events *self)
     if (!link_is_open(link)) {
         facts->is_linked = false;
     }
-    facts->has_only_broker = has_only_broker(link);
+    facts->has_only_broker = link_has_only_broker(link);
     facts->acked_request_ns = facts->has_only_broker ? link->acked_ns : now.ns;
     facts->discovery_ns = engine_discovery_ns(actor->engine, self->joined + 1);
     facts->timeout_ns = member_register_timeout_ns(retry_ns, facts->discovery_ns);

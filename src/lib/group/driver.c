@@ -301,7 +301,7 @@ static void emit_event(struct actor *actor, const struct event *event)
     } else {
         events_emit(&actor->listener, event, 1 + actor->others, was_steady);
     }
-    peer_events_on_event(&actor->peer_events, &actor->listener, &actor->link->peers, event);
+    peer_events_on_event(actor, event);
     if (event->type == EVENT_LEAVE && actor->guard != NULL) {
         guard_note_departure(actor->guard, event->who);
     }

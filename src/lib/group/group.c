@@ -232,7 +232,8 @@ static int64_t deadline_ns(const struct link_group *handle)
     int64_t leader_ns = leader_watch_deadline_ns(actor);
     int64_t engine_ns = sealed_deadline_ns(handle);
     int64_t confirmed_ns = confirmed != NULL ? confirmed_events_deadline_ns(confirmed) : NEVER;
-    int64_t reports_ns = MIN(confirmed_ns, leader_ns);
+    int64_t peers_ns = peer_events_deadline_ns(&actor->peer_events);
+    int64_t reports_ns = MIN(MIN(confirmed_ns, leader_ns), peers_ns);
     return MIN(engine_ns, reports_ns);
 }
 
@@ -240,13 +241,18 @@ static void step(struct link_group *handle, const struct input *input)
 {
     struct actor *actor = actor_of(handle);
     struct confirmed_events *confirmed = actor->confirmed;
-    bool has_other_deadlines = confirmed != NULL || actor->leader_watch.on_change != NULL;
+    const int64_t peers_ns = peer_events_deadline_ns(&actor->peer_events);
+    bool has_other_deadlines =
+        confirmed != NULL || actor->leader_watch.on_change != NULL || peers_ns != NEVER;
     if (!has_other_deadlines || input->type != INPUT_TIMER) {
         sealed_on_input(handle, input);
         return;
     }
     if (sealed_deadline_ns(handle) <= input->now_ns) {
         sealed_on_input(handle, input);
+    }
+    if (peers_ns <= input->now_ns) {
+        peer_events_run(actor, input->now_ns);
     }
     if (confirmed != NULL && confirmed_events_deadline_ns(confirmed) <= input->now_ns) {
         confirmed_events_run(confirmed);

@@ -362,6 +362,7 @@ void receive_link_change(struct link_group *handle, bool up)
     if (actor->confirmed != NULL) {
         confirmed_events_link_changed(actor->confirmed, up);
     }
+    peer_events_link_changed(actor, up);
     if (!up) {
         actor->leader[0] = '\0';
         if (strcmp(actor->steady_leader, link->config.name) != 0) {
@@ -389,6 +390,6 @@ void receive_peer_change(struct link_group *handle, const char *node)
         confirmed_events_peer_changed(actor->confirmed, node);
     }
     bool was_busy = link_begin_callback(link);
-    peer_events_on_change(&actor->peer_events, &actor->listener, &link->peers, node);
+    peer_events_on_change(actor, node);
     link_end_callback(link, was_busy);
 }

@@ -110,6 +110,14 @@ void link_log(const struct actor_link *link, enum actor_log_level level, const c
     }
 }
 
+bool link_has_only_broker(const struct actor_link *link)
+{
+    if (link->bond != NULL || link->ops->publish == NULL) {
+        return false;
+    }
+    return link->ops->proves && link->ops->prove != NULL;
+}
+
 bool link_is_open(const struct actor_link *link)
 {
     return link->state == LINK_DOWN || link->state == LINK_UP;

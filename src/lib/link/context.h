@@ -155,6 +155,9 @@ uint32_t link_random(void *link);
 // Whether the transport is neither closing nor closed. An open link may be up or down.
 bool link_is_open(const struct actor_link *link);
 
+// Whether the link's only transport is a broker, whose stop can send the wills of all members.
+bool link_has_only_broker(const struct actor_link *link);
+
 // Wakes the link's thread after another thread has changed the link.
 void link_wake(struct actor_link *link);
 

@@ -8,6 +8,7 @@ import pathlib
 import re
 import subprocess
 import time
+from datetime import datetime
 from typing import Any, Callable
 
 from api import Reader, ask
@@ -122,9 +123,11 @@ def page_takeover(world: World) -> None:
     world.wait("loss on the page", SIGHT, lambda: "lost" in shown.state(leader.name))
     seen = now() - killed_at
     check_duration(seen, SIGHT + ALLOWANCE, f"{leader.name} was shown lost only after {seen:.2f} s")
-    lost = world.await_event("peer", 1, after=killed_at, node=viewer)  # prompt, unlike the leave
+    lost = world.await_event("peer", 1, after=killed_at, node=viewer)  # its `since` is the time of the will
+    held = datetime.fromisoformat(lost["time"][:-1]) - datetime.fromisoformat(lost["since"][:-1])
+    lost_at = lost.mono - held.total_seconds()
     successor = world.await_event("steady", 10, after=killed_at, but=leader).node
-    took = world.await_event(("steady", "steady-ping"), 10, after=lost.mono, node=viewer).mono - lost.mono
+    took = world.await_event(("steady", "steady-ping"), 10, after=lost_at, node=viewer).mono - lost_at
     world.wait("the successor's mark", SIGHT, lambda: shown.browser.holder(LEADER) == successor.name)
     remark = world.wait("failover in the history", 5, lambda: shown.browser.facts("health")["Last failover"][1])
     found = re.fullmatch(rf"{successor.name} after {leader.name}, ([\d.]+) s later", remark)
