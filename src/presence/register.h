@@ -191,6 +191,7 @@ struct member_fields {
     bool has_emitted_join; // the last event that this agent has emitted for the name was a join
     bool has_joined;       // the engine of this process has reported a join of the member
     bool is_unheard;       // the member has not been heard since the last interruption
+    bool was_lost_unheard; // the engine's last leave was `lost`, and came while `is_unheard`
     bool is_in_doubt;      // the engine is asking whether the member is alive (rule H4)
 
     // member_events.c. An interruption or another event claim clears both.

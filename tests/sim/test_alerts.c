@@ -603,6 +603,30 @@ TEST(alarm_does_not_wait_for_unheard_names)
     expect(world.messages == 2 && world.last.is_provisional, "the alarm counts the unheard");
 }
 
+CASE("AL14: all-clear");
+
+// One station's return is due when another's leave becomes pending.
+TEST(all_clear_waits_for_a_pending_leave, .loops = 3)
+{
+    enum { DIES, RETURNS, STAYS_PENDING };
+    settle(_i, 2);
+    world.dead = STATION;
+    run_for(QUIET);
+    world.dead = 0;
+    run_for(WAIT - 5);
+    world.leave_pending = STATION << 1;
+    run_for(GATHER);
+    expect(world.messages == 2, "no message says that all are there");
+
+    if (_i != STAYS_PENDING) {
+        world.dead = _i == DIES ? world.leave_pending : 0;
+        world.leave_pending = 0;
+    }
+    run_for(_i == DIES ? WAIT + 1 : 10);
+    expect(world.messages == 3 && is_true(), "the wait ends with that leave, or after gathering");
+    expect(world.last.back == STATION, "the message has the return");
+}
+
 // --- News ----------------------------------------------------------------------------------------
 
 CASE("AL8: gathering");

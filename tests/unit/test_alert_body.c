@@ -339,6 +339,37 @@ TEST(member_is_unheard_after_its_grace_while_it_is_asked)
     ck_assert_str_eq(text(), "g: 1 of 2 has not been heard yet.");
 }
 
+TEST(will_makes_no_name_heard)
+{
+    add(2, "p", NAME_ONLINE, NULL);
+    views[0].is_station = false;
+    entries[0].observed.reason = entries[1].observed.reason = NAME_LOST;
+    entries[1].observed.for_s = 100;
+    entries[1].observed.is_present = entries[1].observed.follows_report = true;
+    ck_assert_str_eq(text(), "g: all 2 are there.");
+
+    entries[0].member.was_lost_unheard = true;
+    entries[1].observed.follows_report = false;
+    ck_assert_str_eq(text(), "g: 2 of 2 have not been heard yet.");
+}
+
+TEST(pending_leave_counts_unless_it_is_orderly_or_muted)
+{
+    add(1, "p", NAME_ONLINE, NULL);
+    entries[0].observed.reason = NAME_LOST;
+    survey();
+    ck_assert(records.has_pending_leave);
+    ck_assert_int_eq(records.review_ns, times.now_ns + NS_PER_S);
+
+    views[0].is_muted = true;
+    survey();
+    ck_assert(!records.has_pending_leave);
+    views[0].is_muted = false;
+    entries[0].observed.reason = NAME_LEFT;
+    survey();
+    ck_assert(!records.has_pending_leave);
+}
+
 TEST(unreported_blindness_follows_the_headline)
 {
     add(2, "p", NAME_ONLINE, NULL);

@@ -271,6 +271,7 @@ static int64_t step(struct receiver *to, const struct alert_times *times, struct
                                           names->is_current && register_is_caught_up(group),
                                       .sees_station_agent = names->sees_station_agent,
                                       .is_muted = register_is_muted(group, self),
+                                      .has_pending_leave = names->has_pending_leave,
                                       .station_agents = names->station_agents,
                                       .agents_before = names->agents_before,
                                       .missing = names->missing,

@@ -272,6 +272,10 @@ static bool is_in_grace(const struct alert_survey *survey, const struct name_vie
 {
     const struct observation *observed = &view->entry->observed;
     if (!view->is_station) {
+        // A will is no sign of life, and may only be the deletion of a stale presence record.
+        if (view->entry->member.was_lost_unheard && !observed->is_present) {
+            return true;
+        }
         if (!view->entry->member.is_unheard || strcmp(view->name, survey->self) == 0) {
             return false;
         }
@@ -285,8 +289,8 @@ static bool is_in_grace(const struct alert_survey *survey, const struct name_vie
     if (observed->for_s == 0) {
         return false;
     }
-    // Rule R7: a will of an unknown session resets the missed timeouts, but waits as long.
-    if (observed->reason == NAME_LOST && !observed->is_present) {
+    // Rule R7: a will resets the missed timeouts, but is no report.
+    if (observed->reason == NAME_LOST && (!observed->is_present || !observed->follows_report)) {
         return true;
     }
     return observed->missed_timeouts > 0;
@@ -311,6 +315,15 @@ static void count_unheard(struct alert_names *names, const struct alert_survey *
     if (!view->is_station) {
         names->review_ns = MIN(names->review_ns, now_ns + NS_PER_S); // a beacon changes no row
     }
+}
+
+// Rule AL14. An orderly end is no surprise, and a sleep may last for days.
+static bool may_soon_be_missing(const struct name_view *view)
+{
+    if (view->state != NAME_ONLINE || view->is_muted || !is_leave_pending(view)) {
+        return false;
+    }
+    return view->entry->observed.reason != NAME_LEFT;
 }
 
 static void count_agent(struct alert_names *names, const struct alert_survey *survey,
@@ -339,6 +352,9 @@ static void count_name(struct alert_names *names, const struct alert_survey *sur
     if (!view->is_station && view->state == NAME_ONLINE) {
         count_agent(names, survey, view);
     }
+    if (may_soon_be_missing(view)) {
+        names->has_pending_leave = true;
+    }
     count_unheard(names, survey, view);
 }
 
@@ -350,13 +366,17 @@ void alert_names_survey(struct alert_names *names, const struct alert_survey *su
     names->missing = (struct alert_set){.has_stations = register_has_stations(survey->group)};
     names->muted_ns = names->review_ns = ALERT_NEVER;
     names->station_agents = names->agents_before = 0;
-    names->sees_station_agent = names->is_incomplete = false;
+    names->sees_station_agent = names->has_pending_leave = names->is_incomplete = false;
     names->is_current = survey->is_caught_up;
     for (struct name_cursor at = {0}; register_walk(survey->group, &at, &view);) {
         count_name(names, survey, &view);
         if (survey->is_caught_up) {
             follow(names, survey, &view, recalled_ns);
         }
+    }
+    // A return that cancels the leave changes no row.
+    if (names->has_pending_leave && names->missing.count == 0) {
+        names->review_ns = MIN(names->review_ns, survey->times->now_ns + NS_PER_S);
     }
     if (!survey->is_caught_up) {
         return;

@@ -22,8 +22,8 @@ struct alert_names {
 
     // The results of the last survey:
     struct alert_set missing;
-    uint32_t station_agents, agents_before; // see struct alert_facts for these three
-    bool sees_station_agent;
+    uint32_t station_agents, agents_before; // see struct alert_facts for these four
+    bool sees_station_agent, has_pending_leave;
     bool is_current;    // the records were brought up to date
     bool is_incomplete; // memory for a record was lacking
     int64_t review_ns;  // when the unheard may change without a new revision of the register

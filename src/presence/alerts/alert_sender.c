@@ -93,7 +93,7 @@ static void end_round(struct alert_sender *s)
 static void wait_again(struct alert_sender *s, const struct alert_facts *facts)
 {
     end_round(s);
-    s->differs_ns = ALERT_NEVER;
+    s->differs_ns = s->withheld_ns = ALERT_NEVER;
     s->resume_ns = facts->times.now_ns + facts->times.wait_ns;
 }
 
@@ -586,10 +586,33 @@ static void request_first(struct alert_sender *s, const struct alert_facts *fact
     send_at(s, facts, s->response_ns, ALERT_STATE, effects);
 }
 
+// AL14: returns until when a message that is due waits, because a pending leave makes it a doubtful
+// all-clear. The wait is bounded, since a large fleet may always have such a leave.
+static int64_t withhold(struct alert_sender *s, const struct alert_facts *facts, int64_t due_ns)
+{
+    const int64_t now_ns = facts->times.now_ns;
+    if (now_ns < due_ns && !s->is_retrying) {
+        s->withheld_ns = ALERT_NEVER;
+        return ALERT_LONG_AGO;
+    }
+    if (facts->missing.count > 0 || !facts->has_pending_leave) {
+        return ALERT_LONG_AGO;
+    }
+
+    s->withheld_ns = MIN(s->withheld_ns, now_ns);
+    return s->withheld_ns + alert_gather_ns(&facts->times);
+}
+
 static void send_state(struct alert_sender *s, const struct alert_facts *facts,
                        struct alert_effects *effects)
 {
     const int64_t now_ns = facts->times.now_ns, due_ns = state_due_ns(s, facts);
+    const int64_t withheld_until_ns = withhold(s, facts, due_ns);
+    if (now_ns < withheld_until_ns) {
+        effects->deadline_ns = withheld_until_ns;
+        return;
+    }
+
     const bool must_ask = is_doubtful_all_clear(facts);
     if (s->is_retrying && !must_ask) {
         send_at(s, facts, now_ns, ALERT_STATE, effects);
@@ -618,6 +641,7 @@ static void on_timer(struct alert_sender *s, const struct alert_facts *facts,
     }
     if (!facts->is_caught_up) {
         s->has_sender_role = false;
+        s->withheld_ns = ALERT_NEVER;
         end_round(s);
         send_at(s, facts, blind_due_ns(s, facts), ALERT_BLIND, effects);
         return;
@@ -648,6 +672,7 @@ void alert_sender_init(struct alert_sender *sender, const struct alert_times *ti
                                     .random = seed,
                                     .full_ns = ALERT_LONG_AGO,
                                     .differs_ns = ALERT_NEVER,
+                                    .withheld_ns = ALERT_NEVER,
                                     .resume_ns = ALERT_NEVER,
                                     .exceeds_ns = ALERT_NEVER,
                                     .failing_ns = ALERT_NEVER,

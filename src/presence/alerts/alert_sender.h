@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Decides when this agent sends an alert to one receiver, so that several agents send one message:
-// the rules AL1 to AL7 and AL13 of doc/protocol/alerts.md, which also defines the terms.
+// the rules AL1 to AL7, AL13 and AL14 of doc/protocol/alerts.md, which also defines the terms.
 #ifndef PRESENCE_ALERT_SENDER_H
 #define PRESENCE_ALERT_SENDER_H
 
@@ -84,6 +84,7 @@ struct alert_facts {
     bool is_caught_up;       // this agent has caught up, which implies `is_hearing`
     bool sees_station_agent; // another station agent is online
     bool is_muted;           // this agent's own name is muted
+    bool has_pending_leave;  // a name will be missing unless it returns soon
     // Of the other agents that are online and not muted, the number of station agents, and the
     // number of those whose names come before this agent's.
     uint32_t station_agents, agents_before;
@@ -131,6 +132,7 @@ struct alert_sender {
     bool is_retrying;
 
     int64_t differs_ns;    // since when no news explains the difference from the last message
+    int64_t withheld_ns;   // since when an all-clear that is due waits for a pending leave
     int64_t resume_ns;     // no request is sent earlier; ALERT_NEVER until the agent has caught up
     int64_t exceeds_ns;    // since when more names are missing than were delivered
     int64_t request_ns;    // when the next request is due

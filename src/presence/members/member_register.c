@@ -236,6 +236,7 @@ static void on_leave(struct member_register *m, struct register_entry *entry,
 
     observed->is_present = false;
     observed->reason = reason;
+    entry->member.was_lost_unheard = reason == NAME_LOST && entry->member.is_unheard;
     if (reason != NAME_LEFT && entry->row.traits != 0) {
         on_agent_lost(m, entry);
     }

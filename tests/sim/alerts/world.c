@@ -172,6 +172,7 @@ static void update_facts(struct agent *a)
     facts->is_hearing = hears(a);
     facts->is_caught_up = is_caught_up;
     facts->sees_station_agent = sees_station_agent(a, &scene);
+    facts->has_pending_leave = (scene.leave_pending & ~scene.muted & ~scene.forgotten) != 0;
     facts->is_muted = (scene.muted & 1U << (a - world.agents)) != 0;
     facts->missing =
         (struct alert_set){names, (uint32_t)__builtin_popcount(names),
