@@ -735,6 +735,33 @@ TEST(past_absence_is_told)
 CASE("AL12: restart");
 TEST_AGAIN(past_absence_is_told, .first = 1, .loops = 2);
 
+CASE("AL12: notice");
+
+static int count_returns(unsigned name)
+{
+    int returns = 0;
+    for (int i = 0; i < world.messages; i++) {
+        returns += (world.log[i].back & name) != 0;
+    }
+    return returns;
+}
+
+// The agent that has reported a return is blind before the other comes back. In the later runs,
+// that one starts during the outage, and is blind too.
+TEST(returning_agent_repeats_no_return, .loops = 16)
+{
+    struct agent *away = settle(_i, 2);
+    world.dead = STATION;
+    run_for(QUIET);
+    restart(away, 2 * QUIET + (_i < 8 ? 4 * WAIT : 0), FILE_KEPT);
+    run_for(QUIET);
+    world.dead = 0;
+    run_for(QUIET - 1);
+    world.outage = world.now + 4 * WAIT;
+    run_for(2 * QUIET);
+    expect(count_returns(STATION) == 1 && is_true(), "one message has the return");
+}
+
 CASE("AL9: orderly");
 
 TEST(orderly_stops_are_no_past_news)
@@ -871,6 +898,23 @@ TEST(return_under_a_mute_is_told, .loops = 3)
     world.muted = 0;
     run_for(DAY);
     expect(world.messages == before + 1 && world.last.back == STATION, "it is back, once");
+}
+
+CASE("AL12: unmuted");
+
+TEST(agent_that_has_missed_the_end_of_a_mute_repeats_no_return, .loops = 8)
+{
+    struct agent *away = settle(_i, 2);
+    world.dead = STATION;
+    run_for(QUIET);
+    world.muted = STATION;
+    world.dead = 0;
+    be_away(STATION << 1, QUIET, QUIET);
+    away->cut = world.now + 2 * QUIET;
+    run_for(QUIET);
+    world.muted = 0;
+    run_for(2 * QUIET);
+    expect(count_returns(STATION) == 1 && is_true(), "one message has the return");
 }
 
 CASE("AL9: forgotten");

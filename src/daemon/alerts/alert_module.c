@@ -278,7 +278,9 @@ static int64_t step(struct receiver *to, const struct alert_times *times, struct
                                       .news = to->news};
     const struct alert_delivery before = to->sender.last;
     const struct alert_effects effects = alert_sender_step(&to->sender, &facts, &input);
-    if (before.is_known != to->sender.last.is_known || before.time_ns != to->sender.last.time_ns) {
+    const struct alert_delivery *last = &to->sender.last;
+    if (before.is_known != last->is_known || before.time_ns != last->time_ns ||
+        before.covered_ns != last->covered_ns) {
         to->alerts->is_unsaved = true;
         to->has_news = false;
     }

@@ -162,6 +162,11 @@ void alert_name_catch_up(struct alert_name *name, const struct alert_times *time
         }
     }
     if (!is_missing(view->status)) {
+        // The hold has ended with the mute, so another agent's later message has had the return.
+        const bool was_unmuted = name->status == ALERT_MUTED && view->status == ALERT_PRESENT;
+        if (was_unmuted && view->unmuted_ns > name->changed_ns) {
+            alert_name_note(name, times, ALERT_PRESENT, view->unmuted_ns);
+        }
         alert_name_note(name, times, view->status, times->now_ns);
         return;
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Rules AL1 to AL7 of doc/protocol/alerts.md. A round lasts from the moment at which an agent
 // without the sender role finds a message due until it sends or waits again. "State" in a name
-// means the ordinary message, ALERT_STATE. The `lead_ns` of a `tell` is the time that its delivery
-// took; any other lead is the time by which one delivery is later than another.
+// means the ordinary message, ALERT_STATE. The `lead_ns` of a `tell` ends at its delivery;
+// any other lead is the time by which one delivery is later than another.
 #include "alert_sender.h"
 
 #include "base/util/byte_order.h"
@@ -200,7 +200,8 @@ static void send_request(const struct alert_sender *s, const struct alert_facts 
     effects->has_tell = true;
     effects->tell = (struct alert_tell){.has_sender_role = has_sender_role,
                                         .set = facts->missing,
-                                        .age_ns = facts->times.now_ns - s->last.time_ns};
+                                        .age_ns = facts->times.now_ns - s->last.time_ns,
+                                        .lead_ns = s->last.time_ns - s->last.covered_ns};
 }
 
 static void send_failure(const struct alert_sender *s, const struct alert_facts *facts,
@@ -252,13 +253,61 @@ static void take_receipt(struct alert_sender *s, const struct alert_facts *facts
     clear_unreported_blindness(s);
 }
 
+// Returns the `covered_ns` of the agent that has sent the `tell`.
+static int64_t covered_by_ns(const struct alert_facts *facts, const struct alert_tell *tell)
+{
+    return facts->times.now_ns - tell->age_ns - tell->lead_ns;
+}
+
+// AL12: an agent that has missed messages would repeat their news. A receipt cannot inform it while
+// the last message is unknown, as it is after the alarm of a blind agent.
+static void notify_of_cover(const struct alert_sender *s, const struct alert_facts *facts,
+                            const struct alert_tell *request, struct alert_effects *effects)
+{
+    if (effects->has_tell || !s->knows_cover) {
+        return;
+    }
+    // AL5: a plain member's messages cover no news of a station agent.
+    if (request->set.has_stations && !facts->missing.has_stations) {
+        return;
+    }
+    if (s->last.covered_ns - covered_by_ns(facts, request) <= alert_precision_ns(&facts->times)) {
+        return;
+    }
+
+    effects->has_tell = true;
+    effects->tell = (struct alert_tell){.is_receipt = true,
+                                        .is_notice = true,
+                                        .set.has_stations = facts->missing.has_stations,
+                                        .age_ns = facts->times.now_ns - s->last.covered_ns};
+}
+
+// AL12: learns of a message that this agent has missed, and that may not be the receiver's last.
+static void take_cover(struct alert_sender *s, const struct alert_facts *facts,
+                       const struct alert_tell *receipt)
+{
+    const int64_t covered_ns = covered_by_ns(facts, receipt);
+    if (facts->missing.has_stations && !receipt->set.has_stations) {
+        return;
+    }
+    if (covered_ns - s->last.covered_ns <= alert_precision_ns(&facts->times)) {
+        return;
+    }
+
+    s->last.covered_ns = covered_ns;
+    s->last.time_ns = MAX(s->last.time_ns, covered_ns);
+    s->last.is_known = s->has_sender_role = false;
+    s->knows_cover = true;
+}
+
 static void on_receipt(struct alert_sender *s, const struct alert_facts *facts,
                        const struct alert_tell *receipt)
 {
     const int64_t lead_ns = facts->times.now_ns - receipt->age_ns - s->last.time_ns;
     const int64_t precision_ns = alert_precision_ns(&facts->times);
-    // AL1: a receipt is ignored if its sender has missed a later message.
-    if (lead_ns < -precision_ns) {
+    // AL1: a receipt does not show the last message if its sender has missed a later one.
+    if (receipt->is_notice || lead_ns < -precision_ns) {
+        take_cover(s, facts, receipt);
         return;
     }
     // AL2: only one agent has the sender role.
@@ -454,6 +503,17 @@ static void on_failed(struct alert_sender *s, const struct alert_facts *facts,
 
 // --- The timer -----------------------------------------------------------------------------------
 
+static void note_cover(struct alert_sender *s, const struct alert_facts *facts)
+{
+    // The caller may presume the set of a receiver that has had no message.
+    if (!s->last.is_known || s->last.covered_ns > s->last.time_ns) {
+        return;
+    }
+    if (s->last.set.has_stations || !facts->missing.has_stations) {
+        s->knows_cover = true;
+    }
+}
+
 static void note_hearing(struct alert_sender *s, const struct alert_facts *facts)
 {
     s->hearing_ns = MIN(s->hearing_ns, facts->times.now_ns);
@@ -631,6 +691,7 @@ static void on_timer(struct alert_sender *s, const struct alert_facts *facts,
 {
     const int64_t now_ns = facts->times.now_ns;
     effects->deadline_ns = ALERT_NEVER;
+    note_cover(s, facts);
     if (facts->is_hearing) {
         note_hearing(s, facts);
     } else {
@@ -691,11 +752,14 @@ struct alert_effects alert_sender_step(struct alert_sender *sender, const struct
     case ALERT_INPUT_TELL:
         if (input->tell.is_receipt) {
             on_receipt(sender, facts, &input->tell);
-        } else if (input->tell.has_failed) {
+            break;
+        }
+        if (input->tell.has_failed) {
             on_failed_request(sender, facts, &input->tell);
         } else {
             on_request(sender, facts, input, &effects);
         }
+        notify_of_cover(sender, facts, &input->tell, &effects);
         break;
     case ALERT_INPUT_DELIVERED:
         on_delivered(sender, facts, &effects);
@@ -710,6 +774,7 @@ struct alert_effects alert_sender_step(struct alert_sender *sender, const struct
 // --- The format ----------------------------------------------------------------------------------
 
 static const char request_prefix[] = "alert?", receipt_prefix[] = "alert!";
+static const char notice_prefix[] = "alert="; // release 0.14.0 ignores it
 
 enum { AT_FLAGS = 6, AT_RECEIVER = 7, AT_HASH = 15, AT_COUNT = 23, AT_AGE = 27, AT_LEAD = 33 };
 enum { FLAG_SENDER_ROLE = 1, FLAG_STATIONS = 2, FLAG_FAILED = 4 };
@@ -717,7 +782,11 @@ enum { FLAG_SENDER_ROLE = 1, FLAG_STATIONS = 2, FLAG_FAILED = 4 };
 void alert_tell_encode(const struct alert_tell *tell, uint64_t receiver,
                        uint8_t bytes[ALERT_TELL_BYTES])
 {
-    memcpy(bytes, tell->is_receipt ? receipt_prefix : request_prefix, AT_FLAGS);
+    const char *prefix = request_prefix;
+    if (tell->is_receipt) {
+        prefix = tell->is_notice ? notice_prefix : receipt_prefix;
+    }
+    memcpy(bytes, prefix, AT_FLAGS);
     bytes[AT_FLAGS] = tell->has_sender_role ? FLAG_SENDER_ROLE : 0;
     bytes[AT_FLAGS] |= tell->set.has_stations ? FLAG_STATIONS : 0;
     bytes[AT_FLAGS] |= tell->has_failed ? FLAG_FAILED : 0;
@@ -735,7 +804,8 @@ bool alert_tell_decode(const uint8_t *bytes, size_t len, uint64_t *receiver,
     if (len < ALERT_TELL_BYTES) {
         return false;
     }
-    tell->is_receipt = memcmp(bytes, receipt_prefix, AT_FLAGS) == 0;
+    tell->is_notice = memcmp(bytes, notice_prefix, AT_FLAGS) == 0;
+    tell->is_receipt = tell->is_notice || memcmp(bytes, receipt_prefix, AT_FLAGS) == 0;
     if (!tell->is_receipt && memcmp(bytes, request_prefix, AT_FLAGS) != 0) {
         return false;
     }

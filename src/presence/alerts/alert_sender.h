@@ -64,11 +64,12 @@ struct alert_delivery {
 // A request or a receipt, which agents exchange in a `tell`.
 struct alert_tell {
     bool is_receipt;
+    bool is_notice; // this receipt only shows up to when the messages have covered the changes
     bool has_sender_role; // the agent has the sender role, or is about to send
     bool has_failed;      // this is a request from an agent that could not deliver `set`
     struct alert_set set;
     int64_t age_ns;  // the age of the agent's last delivery
-    int64_t lead_ns; // the time from the composition of that message to its delivery
+    int64_t lead_ns; // the time from the agent's `covered_ns` to that delivery
 };
 
 // The agent's situation, which the caller brings up to date before each step.
@@ -123,6 +124,7 @@ struct alert_sender {
     struct alert_delivery last;
     uint64_t random;
     bool has_sender_role;
+    bool knows_cover;  // `last.covered_ns` is that of a message, and no new agent's assumption
     int64_t resend_ns; // when the agent with the sender role repeats its receipt
     int64_t full_ns;   // when the budget is full again
 

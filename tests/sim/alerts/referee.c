@@ -324,6 +324,37 @@ void judge_graces(const struct message *message)
            "each message counts the unheard while a dead name is in its grace");
 }
 
+// Whether the sender of the message could have informed any agent that sends now.
+static bool is_remembered(const struct message *message)
+{
+    const struct agent *sender = &world.agents[message->from];
+    // A retry does not wait for a receipt that is on its way.
+    if (world.now - message->time <= 1) {
+        return false;
+    }
+    if (message->is_lossy || !sender->has_stations || sender->restarted >= message->composed) {
+        return false;
+    }
+    return world.now - sender->deaf > ASKING;
+}
+
+// AL12: the receiver gets no second "Back", unless a tell is lost or the return was a close call.
+void judge_returns(const struct message *message)
+{
+    const struct message *last = &world.state;
+    if (world.loss > 0 || !world.agents[message->from].has_stations || !is_remembered(last)) {
+        return;
+    }
+    for (int name = 0; name < NAMES; name++) {
+        const struct history *history = &world.histories[name];
+        if ((message->back & ~world.believed & 1U << name) == 0 || history->count == 0) {
+            continue;
+        }
+        expect(history->absences[history->count - 1].joined >= last->composed - 2 * LAGS,
+               "no return is reported twice");
+    }
+}
+
 void judge_follow_up(void)
 {
     const bool may_follow = is_able(&world.agents[world.last.from]) &&

@@ -30,6 +30,7 @@ __attribute__((format(printf, 1, 2))) static void trace(const char *format, ...)
     printf("%6d ", world.now);
     vprintf(format, args);
     putchar('\n');
+    fflush(stdout); // a failure ends the process
     va_end(args);
 }
 
@@ -199,6 +200,7 @@ void restart(struct agent *a, int seconds, enum agent_file file)
     const bool has_names = file == FILE_KEPT && a->knowledge.covered_ns == stored.covered_ns;
     trace("%s restarts in %d s with file %d", a->name, seconds, (int)file);
     a->down = world.now + seconds;
+    a->restarted = world.now;
     a->message.time = 0;
     a->is_current = a->facts.is_caught_up = false;
     a->facts.times.now_ns = world.now * NS_PER_S;
@@ -240,6 +242,7 @@ static struct message compose(const struct agent *a, bool is_blind)
                               .names = view_of(a),
                               .blind_for = (int)(a->sender.unreported_blind_ns / NS_PER_S),
                               .is_blind = is_blind,
+                              .is_lossy = world.loss > 0,
                               .is_provisional =
                                   !is_blind && alert_set_is_provisional(&a->facts.missing)};
     for (int i = 0; i < NAMES && !is_blind; i++) {
@@ -279,7 +282,8 @@ static void step(struct agent *a, struct alert_input input)
     a->deadline_ns = effects.deadline_ns;
     if (effects.has_tell && hears(a)) {
         expect(tells->count < TELLS_MAX, "answers are not answered");
-        trace("%s %s%s%s%s %" PRIx64, a->name, effects.tell.is_receipt ? "confirms" : "asks",
+        const char *verb = effects.tell.is_notice ? "notifies" : "confirms";
+        trace("%s %s%s%s%s %" PRIx64, a->name, effects.tell.is_receipt ? verb : "asks",
               effects.tell.has_sender_role ? " post" : "", effects.tell.has_failed ? " failed" : "",
               a->has_stations ? "" : " plain", effects.tell.set.hash);
         tells->from[tells->count] = (int)(a - world.agents);
@@ -292,6 +296,7 @@ static void step(struct agent *a, struct alert_input input)
     if (effects.send == ALERT_STATE) {
         judge_all_clear(a);
         judge_graces(&a->message);
+        judge_returns(&a->message);
     }
 }
 

@@ -24,6 +24,7 @@ struct message {
     unsigned names, back, was_away, keeps_leaving;
     int blind_for; // the length of a blindness that the message states
     bool is_blind, is_provisional, names_mutes;
+    bool is_lossy; // its sender may have missed the receiver's response
 };
 
 // What the register says in one second.
@@ -59,6 +60,7 @@ struct agent {
     bool has_stations, has_stopped;
     int down, cut, barred; // until when it does not run, hear, or reach the receiver
     int seen, caught_up, retry;
+    int restarted;          // when its last process has ended
     int amnesia;            // when it has last started without its file
     int deaf;               // the last time at which it did not hear
     struct message message; // in flight until its `time`, unless that is 0
@@ -124,10 +126,11 @@ bool is_true(void);
 // Whether its sender has lost its file since, and no name is missing, so that no repeat comes.
 bool is_beyond_repeats(void);
 
-// These fail the test. The world calls the first in each second, and the second for each message
+// These fail the test. The world calls the first in each second, and the others for each message
 // that is composed.
 void judge_blindness(void);
 void judge_graces(const struct message *message);
+void judge_returns(const struct message *message);
 
 // These fail the test too. `has_faults`: agents have failed in this world.
 void judge_absences(bool has_faults);
