@@ -115,6 +115,32 @@ def site_behind_one_sim_card(world: World) -> None:
     topic.expect("leave", ["gw"], 220)
 
 
+@case(seconds=20, timing=DEFAULTS, slack=0.05)
+def gateway_dies_while_the_centre_is_down(world: World) -> None:
+    """A presence topic that has gone is a will. Another topic, or one that is still retained, causes no leave."""
+    require_virtual_clock()
+    world.start_broker()
+    topic, tap = Subscriber(world, stations=True), world.tap("none")
+    config = world.dir / "centre.conf"
+    config.write_text('''group g {
+        watch { topic = "sites/@/+"  online = { "*" }  offline = { "", "closed" } }
+        watch { topic = "plugs/+"  offline = { "" } }
+    }''')
+    agent = stored_agent(world, "a", "--config", str(config))
+    wait_until(now() + 20)
+    for name in "dead", "living":
+        tap.publish(f"sites/@/{name}", b"{}", retain=True)
+    tap.publish("plugs/unretained", b"online")
+    topic.expect("join", ["dead", "living", "unretained"], 20)
+    agent.terminate()
+    agent.wait(10)
+    tap.publish("sites/@/dead", b"", retain=True)
+    stored_agent(world, "a", "--config", str(config))
+    wait_until(now() + 200)
+    topic.expect("leave", ["dead"])
+    topic.expect_nothing()
+
+
 def check_discovery(world: World, tap: Tap, nodes: int) -> None:
     """Each node, its verdict and each of the two leaders is an entity of its own, whose state topic gets messages."""
     def entities() -> dict[str, dict]:

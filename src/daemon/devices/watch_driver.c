@@ -19,8 +19,9 @@ struct watch_driver {
     uint64_t granted;   // a bit for each watch that is subscribed
     uint64_t unchecked; // a bit for each watch whose will check may have ended a connection
     bool has_judged_emptiness, has_judged_idleness;
-    bool was_overrun;  // words may have been dropped, and were not asked for yet
-    bool has_recalled; // a retained word that its wildcard did not get
+    bool was_overrun;   // words may have been dropped, and were not asked for yet
+    bool has_recalled;  // a retained word that its wildcard did not get
+    bool gets_retained; // a wildcard has got a retained message on this connection
     struct log_failure families, depth, recall_refusal, check_refusal;
     struct watch_recall recall, will_check;
     struct watch_tally tallies[];
@@ -102,9 +103,14 @@ static void warn(struct group_register *self, const struct watched *watched,
     }
 }
 
-static void note_recall(struct group_register *self, const char *topic)
+static void note_retained(struct group_register *self, const struct watch *watch, const char *topic)
 {
     struct watch_driver *driver = self->watching;
+    const bool may_be_asked_for = driver->recall.next != 0 || driver->will_check.count != 0;
+    if (!may_be_asked_for && strpbrk(watch->topic, "+#") != NULL) {
+        driver->gets_retained = true;
+    }
+
     if (!driver->has_recalled && watch_recall_has(&driver->recall, topic)) {
         driver->has_recalled = true;
         log_printf(ACTOR_LOG_WARNING,
@@ -138,7 +144,7 @@ const char *watch_driver_message(struct group_register *self,
     struct watch_tally *tally = &self->watching->tallies[watch - watches_of(self)->all];
     tally->messages++;
     if (event->is_retained) {
-        note_recall(self, event->topic);
+        note_retained(self, watch, event->topic);
     }
 
     char text[WATCH_TEXT_BYTES], name[REGISTER_NAME_BYTES];
@@ -193,6 +199,22 @@ static void on_granted(struct group_register *self, const char *filter)
     }
 }
 
+// Rule R5: the will of a gateway empties its presence topic, which leaves no retained message. If
+// the topic has one, it follows the subscription and cancels the leave.
+static void presume_presence_gone(struct group_register *self, const char *topic)
+{
+    // A broker may keep no retained messages, and RabbitMQ keeps them on one server of a cluster.
+    // Neither gives a wildcard any.
+    if (!self->watching->gets_retained || !watch_recall_has(&self->watching->recall, topic)) {
+        return;
+    }
+    struct register_entry *entry =
+        watch_recall_find_presence(watches_of(self), &self->station_register.names, topic);
+    if (entry != NULL) {
+        station_register_presume_will(&self->station_register, entry);
+    }
+}
+
 // Each further disconnection would let a retained `online` cancel the leave of a dead device.
 static void stop_denied_checks(struct group_register *self)
 {
@@ -223,6 +245,7 @@ static void on_down(struct group_register *self)
 {
     struct watch_driver *driver = self->watching;
     driver->granted = 0;
+    driver->gets_retained = false;
     stop_denied_checks(self);
     if (watch_recall_lose(&driver->recall, self->station_register.now.ns)) {
         log_failure_warn(
@@ -249,6 +272,7 @@ void watch_driver_event(struct group_register *self, const struct actor_client_e
         driver->was_overrun = true;
     } else if (event->type == ACTOR_CLIENT_SUBSCRIBED) {
         on_granted(self, event->topic);
+        presume_presence_gone(self, event->topic);
     } else if (event->is_subscription && watch_recall_has(&driver->recall, event->topic)) {
         driver->recall.is_refused = driver->recall.has_failed = true;
         log_failure_warn(&driver->recall_refusal,

@@ -65,6 +65,25 @@ static bool lacks_word(const struct register_entry *entry)
     return !entry->observed.is_present && entry->station.retained == NAME_UNKNOWN;
 }
 
+struct register_entry *watch_recall_find_presence(const struct watches *watches,
+                                                  const struct name_register *names,
+                                                  const char *topic)
+{
+    const char *marker = strstr(topic, "/@/");
+    if (marker == NULL || strchr(marker + strlen("/@/"), '/') != NULL) {
+        return NULL;
+    }
+    const struct watch *watch = watches_find(watches, topic);
+    if (watch == NULL || watch_read_word(watch, topic, "", 0) != NAME_OFFLINE) {
+        return NULL;
+    }
+
+    char name[WATCH_TEXT_BYTES];
+    struct register_entry *entry =
+        watch_name(watch, topic, name) ? register_find(names, name) : NULL;
+    return entry != NULL && lacks_word(entry) ? entry : NULL;
+}
+
 // Returns whether the entry's will is to be checked, which happens once.
 static bool take_will(struct register_entry *entry)
 {

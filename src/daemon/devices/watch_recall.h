@@ -46,6 +46,13 @@ int64_t watch_recall_run(struct watch_recall *recall, const struct watches *watc
                          uint64_t granted, struct name_register *names, struct actor_client *client,
                          int64_t now_ns);
 
+// Returns the entry that lacks its retained word from `topic`, if that is the presence topic of an
+// actord, which is always retained, and if its watch takes an empty payload for a will. Otherwise
+// NULL.
+struct register_entry *watch_recall_find_presence(const struct watches *watches,
+                                                  const struct name_register *names,
+                                                  const char *topic);
+
 bool watch_recall_has(const struct watch_recall *recall, const char *topic);
 
 #endif

@@ -513,6 +513,21 @@ static void apply_retained_state(struct station_register *s, struct register_ent
     register_touch(&s->names, entry);
 }
 
+void station_register_presume_will(struct station_register *s, struct register_entry *entry)
+{
+    struct observation *observed = &entry->observed;
+    if (!name_is_joined(observed->state) || has_will(observed)) {
+        return;
+    }
+
+    observed->reported_state = NAME_OFFLINE;
+    observed->reason = NAME_LOST;
+    observed->began_ns = 0;
+    observed->deadline_ns = grace_ns(s, observed);
+    register_touch(&s->names, entry);
+    station_register_note(s, entry);
+}
+
 // Applies a retained message to a name of which nothing else is known.
 static void introduce(struct register_entry *entry, const struct station_message *message)
 {

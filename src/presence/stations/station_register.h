@@ -49,6 +49,10 @@ struct station_register {
 struct register_entry *station_register_receive(struct station_register *stations, const char *name,
                                                 const struct station_message *message);
 
+// Rule R5: gives a device whose retained state has gone a pending will, and a whole grace period in
+// which to connect, since a restarted broker may merely have lost that state.
+void station_register_presume_will(struct station_register *stations, struct register_entry *entry);
+
 // Lets the observation follow the entry's row, which has just come from another agent or from a
 // state topic, unless this agent's own evidence is better (rule R4). `is_old` says that the row is
 // old evidence, as opposed to a change that the publisher has just made.
