@@ -744,6 +744,20 @@ TEST(restored_agent_repeats_the_last_events_unless_another_has_them, .loops = 3)
     ck_assert_int_eq(strstr(world.topic, "+a") != NULL, _i != BESIDE_A_PUBLISHER);
 }
 
+TEST(restored_agent_presumes_no_sleep, .loops = 2)
+{
+    start_pair(true, false);
+    struct register_row row = *row_of(a, "x");
+    row.away_s = SLEEP_GAPS;
+    start(a, true);
+    register_restore(&a->members.names, "x", &row, a->members.facts.now)->observed.may_sleep = true;
+    a->members.is_restored = _i == 1;
+    member_register_resume(&a->members);
+    reconnect(a);
+    run(2 * TIMEOUT_GAPS);
+    ck_assert_int_eq(strstr(world.topic, "-x") != NULL, _i == 1);
+}
+
 // --- T9: writers ---------------------------------------------------------------------------------
 
 CASE("T9: writer");

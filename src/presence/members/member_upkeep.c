@@ -113,5 +113,9 @@ void member_register_resume(struct member_register *m)
 
         topic_normalize(&row->topic);
         entry->member.has_stored_events = row->topic.made_ms != 0;
+        // Rule R16: this agent may have seen the member fail after the stop that its backup shows.
+        if (m->is_restored) {
+            entry->observed.may_sleep = false;
+        }
     }
 }
