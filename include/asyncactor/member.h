@@ -30,7 +30,8 @@ struct actor_callbacks {
     // As actor_link_config_set_minimal(). This node then leads only if `leader` is set,
     // or once it has called actor_may_act() with ACTOR_ROLE_STEADY.
     bool minimal;
-    // The turn holder has changed. `name` is "" while none is known. This pointer must follow
+    // The turn holder has changed. `name` is "" while none is known. Minimal agents leave the turns
+    // to a program that sets this, or calls actor_may_act() for the turn. This pointer must follow
     // `minimal`, because programs for release 0.5.0 leave the padding after that undefined.
     void (*turn)(void *context, const char *name, bool is_self);
     // A station's beacons have stopped, or arrive again.

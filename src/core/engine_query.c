@@ -149,6 +149,7 @@ bool engine_next_member(const struct engine *e, uint32_t *at, struct member_stat
                                             .back_by_ns = node->is_away ? node->back_by_ns : 0,
                                             .is_unready = node->ready == READY_NO,
                                             .is_observer = is_observer(node),
+                                            .is_python = is_only_named(node),
                                             .is_passive = has_no_work(node),
                                             .is_in_doubt = doubt_is_open(e, node),
                                             .preference = node->preference};

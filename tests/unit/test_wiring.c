@@ -829,3 +829,153 @@ TEST(transport_learns_whether_a_lease_outlasts_its_outage)
     run_for(10);
     ck_assert(!port->lease_ops->has_role(port->link));
 }
+
+CASE("S10: turns go to those who use them");
+
+// Starts a and b as agents that can spare their turns, and c as a program of the full API.
+static void start_two_agents_and_a_program(int kind)
+{
+    for (struct host *node = a; node <= c; node++) {
+        actor_link_config_set_minimal(node->link_config, true);
+        actor_link_config_set_agent(node->link_config, node != c);
+        actor_config_set_confirmed(node->config, false);
+        start(node, kind, 0);
+        // A broker would have retained the earlier nodes' records.
+        for (struct host *other = a; other < node && kind != DATAGRAMS; other++) {
+            port_announce(&other->ports[0], other->ports[0].record);
+        }
+        if (node != c) {
+            group_set_turn_need(node->actor, TURNS_SPARE);
+        }
+        run_for(40);
+    }
+}
+
+// Runs the group, and returns the turns of both agents in that time.
+static int count_agents_turns(double seconds)
+{
+    a->events[0] = b->events[0] = c->events[0] = '\0';
+    run_for(seconds);
+    return count(a->events, "\ntag ") + count(b->events, "\ntag ");
+}
+
+static void note_unready(void *count, const struct actor_other *other)
+{
+    *(int *)count += other->is_unready;
+}
+
+static int count_unready(const struct host *node)
+{
+    int unready = 0;
+    actor_others(node->actor, note_unready, &unready);
+    return unready;
+}
+
+TEST(agents_leave_the_turns_to_a_program_only_on_one_broker, .loops = KINDS)
+{
+    start_two_agents_and_a_program(_i);
+    int turns = count_agents_turns(100);
+    ck_assert_int_eq(turns == 0, _i == BROKER || _i == SEALED);
+    ck_assert_int_ge(turns + count(c->events, "\ntag "), 10);
+}
+
+// A silent node is forgotten after 12 minutes here, unless a record or a response keeps it.
+TEST(agents_without_turns_stay_members, .loops = 2)
+{
+    start_two_agents_and_a_program(_i == 0 ? BROKER : SEALED);
+    for (int i = 0; i < 3; i++) {
+        ck_assert_int_eq(count_agents_turns(600), 0);
+        for (const struct host *node = a; node <= c; node++) {
+            ASSERT_COUNT(node->events, "leave", 0);
+            ck_assert_str_eq(node->warnings, "");
+        }
+    }
+}
+
+TEST(agents_return_when_the_program_leaves_or_is_not_ready, .loops = 2)
+{
+    start_two_agents_and_a_program(BROKER);
+    if (_i == 0) {
+        actor_free(c->actor);
+        c->actor = NULL;
+    } else {
+        actor_disable(c->actor);
+    }
+    ck_assert_int_gt(count_agents_turns(8), 0);
+    ck_assert_int_ge(count_agents_turns(100), 10);
+}
+
+// A station misses the beacons after 27.5 s. The silent program is still a member at the end.
+TEST(agents_return_for_good_when_the_program_falls_silent)
+{
+    start_two_agents_and_a_program(BROKER);
+    for (uint64_t beacons = actor_beacons_sent(c->actor);
+         beacons == actor_beacons_sent(c->actor);) {
+        run_for(0.1);
+    }
+    run_for(0.1);
+    c->ports[0].is_up = false;
+    ck_assert_int_gt(count_agents_turns(27), 0);
+    count_agents_turns(60);
+    ck_assert_int_gt(count(a->events, "\ntag "), 1);
+    ck_assert_int_gt(count(b->events, "\ntag "), 1);
+    ck_assert_uint_eq(actor_members(a->actor, NULL, NULL), 3);
+}
+
+TEST(agent_that_needs_its_turns_returns, .loops = 4)
+{
+    start_two_agents_and_a_program(BROKER);
+    if (_i == 2) {
+        actor_set_shards(a->actor, "4");
+    } else if (_i == 3) {
+        group_seek_python(a->actor, true);
+    } else {
+        group_set_turn_need(a->actor, _i == 0 ? TURNS_KEPT : TURNS_USED);
+    }
+    count_agents_turns(100);
+    ck_assert_int_ge(count(a->events, "\ntag "), 4);
+    ASSERT_COUNT(b->events, "\ntag ", 0);
+    ASSERT_COUNT(a->ports[0].record, "\"turns\":true", _i == 1);
+}
+
+TEST(program_without_a_use_counts_once_it_asks_for_the_turn)
+{
+    start_two_agents_and_a_program(BROKER);
+    group_set_turn_need(c->actor, TURNS_KEPT);
+    ck_assert_int_ge(count_agents_turns(100), 4);
+    actor_may_act(c->actor, ACTOR_ROLE_TURN, 0);
+    run_for(60);
+    ck_assert_int_eq(count_agents_turns(100), 0);
+}
+
+TEST(use_of_turns_counts_only_in_its_own_group)
+{
+    struct actor *other;
+    start_two_agents_and_a_program(BROKER);
+    actor_config_set_group(c->config, "other");
+    ck_assert_int_eq(actor_new(&other, c->link, c->config, NULL, NULL), ACTOR_OK);
+    group_set_turn_need(other, TURNS_KEPT);
+    ck_assert_int_eq(count_agents_turns(50), 0);
+    ASSERT_COUNT(c->ports[0].record, "\"turns\":[1]", 1);
+
+    group_set_turn_need(other, TURNS_USED);
+    group_set_turn_need(c->actor, TURNS_KEPT);
+    ck_assert_int_ge(count_agents_turns(100), 4);
+    ASSERT_COUNT(c->ports[0].record, "\"turns\":[0,1]", 1);
+    actor_free(other);
+}
+
+TEST(agent_without_turns_counts_as_ready_unless_it_is_unhealthy)
+{
+    start_two_agents_and_a_program(BROKER);
+    ck_assert_int_eq(count_unready(c), 0);
+    actor_set_healthy(a->actor, false);
+    run_for(1);
+    ck_assert_int_eq(count_unready(c), 1);
+
+    actor_free(c->actor);
+    c->actor = NULL;
+    count_agents_turns(50);
+    ASSERT_COUNT(a->events, "\ntag ", 0);
+    ck_assert_int_gt(count(b->events, "\ntag "), 0);
+}

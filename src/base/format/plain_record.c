@@ -6,8 +6,8 @@
 #include <string.h>
 
 // A new field is secret unless it is listed here.
-static const char *const plain_fields[] = {"incarnation", "groups", "agent",  "keepalive",
-                                           "leases",      "retry",  "version"};
+static const char *const plain_fields[] = {"incarnation", "groups", "agent", "keepalive", "leases",
+                                           "turns",       "spare",  "retry", "version"};
 
 static bool may_be_plain(const char *field)
 {

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 // --- Effects -----------------------------------------------------------------------------------
 
@@ -431,6 +432,9 @@ static void apply_effect(struct actor *actor, const struct effect *effect, int64
         driver_send(actor, &effect->send, now_ns);
         break;
     case EFFECT_EVENT:
+        if (effect->event.type == EVENT_SLOT) {
+            turn_use_note_slot(actor, &effect->event, now_ns);
+        }
         emit_engine_event(actor, &effect->event);
         break;
     case EFFECT_NOTE:
@@ -671,6 +675,14 @@ static void update_groups(struct actor *actor, int64_t now_ns)
     }
 }
 
+static void update_turn_use(struct actor *actor, int64_t now_ns)
+{
+    if (turn_use_review(actor, now_ns)) {
+        const struct input health = turn_use_health(&actor->turn_use, now_ns);
+        step_with(actor, &health, NULL);
+    }
+}
+
 void driver_step(struct actor *actor, const struct input *input)
 {
     if (input->type == INPUT_STOP && link_is_open(actor->link)) {
@@ -683,6 +695,7 @@ void driver_step(struct actor *actor, const struct input *input)
     update_groups(actor, input->now_ns);
     update_work(actor, input->now_ns);
     step_with(actor, input, NULL);
+    update_turn_use(actor, input->now_ns);
 }
 
 void driver_step_packet(struct actor *actor, const struct received_packet *received)
@@ -694,6 +707,7 @@ void driver_step_packet(struct actor *actor, const struct received_packet *recei
         actor,
         &(struct input){.type = INPUT_MESSAGE, .now_ns = now_ns, .message = &actor->link->message},
         received);
+    update_turn_use(actor, now_ns);
 }
 
 void driver_on_input(struct link_group *handle, const struct input *input)
@@ -716,7 +730,7 @@ int64_t driver_deadline_ns(const struct link_group *handle)
     if (actor->station != NULL) {
         return actor->link->config.station->deadline_ns(actor);
     }
-    int64_t at_ns = engine_deadline_ns(actor->engine);
+    int64_t at_ns = MIN(engine_deadline_ns(actor->engine), turn_use_deadline_ns(&actor->turn_use));
     if (actor->link->group_table.count < MANY_GROUPS || at_ns == NEVER || at_ns <= 0) {
         return at_ns;
     }

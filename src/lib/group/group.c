@@ -122,8 +122,11 @@ static void run_request(struct actor *actor, enum request_type request)
         break;
     case REQUEST_HEALTHY:
     case REQUEST_UNHEALTHY:
-        input.type = INPUT_HEALTH;
-        input.number = request == REQUEST_HEALTHY;
+        actor->turn_use.is_unhealthy = request == REQUEST_UNHEALTHY;
+        input = turn_use_health(&actor->turn_use, input.now_ns);
+        break;
+    case REQUEST_TURN_NEED: // any step is followed by turn_use_review()
+        input = turn_use_health(&actor->turn_use, input.now_ns);
         break;
     case REQUEST_PARAMS:
         input.type = INPUT_PARAMS;
@@ -358,6 +361,7 @@ int group_open(struct actor *actor, struct actor_link *link, struct actor_config
     if (station == NULL) {
         join_views(actor);
     }
+    turn_use_init(actor);
     actor->engine = driver_new_engine(actor, config);
     actor->recorder = config->recorded ? recorder_new() : NULL;
     if (actor->engine == NULL || (config->recorded && actor->recorder == NULL) ||

@@ -17,6 +17,7 @@
 #include "peer_events.h"
 #include "role_requests.h"
 #include "turn_report.h"
+#include "turn_use.h"
 
 #include <stdatomic.h>
 
@@ -43,6 +44,7 @@ enum request_type {
     REQUEST_RELEASE,
     REQUEST_HEALTHY,
     REQUEST_UNHEALTHY,
+    REQUEST_TURN_NEED,
     REQUEST_SOLO,
     REQUEST_SERVING,
     REQUEST_SEEK_PYTHON,
@@ -105,6 +107,7 @@ struct actor {
     struct params wanted;    // the parameters that the application last requested
     struct event_listener listener;
     struct turn_report turn;
+    struct turn_use turn_use;
     struct leader_watch leader_watch;
     struct lease_comparison lease_comparison;
     struct overtaken overtaken;

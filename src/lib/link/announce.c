@@ -112,8 +112,25 @@ static json_t *groups_of(const struct actor_link *link)
     return list;
 }
 
-// Returns the leases in the order of groups_of(), without trailing zeros, or NULL if there is none.
-static json_t *leases_of(const struct actor_link *link)
+typedef uint32_t group_number_fn(const struct link_group *handle);
+
+static uint32_t lease_of(const struct link_group *handle)
+{
+    return handle->stated_lease_ms;
+}
+
+static uint32_t uses_turns(const struct link_group *handle)
+{
+    return handle->peer_flags >> PEER_USES_TURNS & 1;
+}
+
+static uint32_t spares_turns(const struct link_group *handle)
+{
+    return handle->peer_flags >> PEER_SPARES_TURNS & 1;
+}
+
+// Returns a number for each of groups_of(), without trailing zeros, or NULL if all are zero.
+static json_t *numbers_of(const struct actor_link *link, group_number_fn *number_of)
 {
     json_t *list = NULL;
     size_t position = 0;
@@ -123,7 +140,7 @@ static json_t *leases_of(const struct actor_link *link)
             continue;
         }
         position++;
-        if (handle->stated_lease_ms == 0) {
+        if (number_of(handle) == 0) {
             continue;
         }
 
@@ -133,9 +150,22 @@ static json_t *leases_of(const struct actor_link *link)
         for (size_t i = json_array_size(list) + 1; i < position; i++) {
             json_array_append_new(list, json_integer(0));
         }
-        json_array_append_new(list, json_integer(handle->stated_lease_ms));
+        json_array_append_new(list, json_integer(number_of(handle)));
     }
     return list;
+}
+
+// Like numbers_of(), but true if all groups have the flag. A record must fit however many there
+// are.
+static json_t *flags_of(const struct actor_link *link, group_number_fn *flag_of)
+{
+    for (const struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        if (flag_of(handle) == 0) {
+            return numbers_of(link, flag_of);
+        }
+    }
+    return link->group_table.count > 0 ? json_true() : NULL;
 }
 
 bool announce_shares_group(const struct actor_link *link, const json_t *about)
@@ -169,7 +199,11 @@ void announce_node(struct actor_link *link)
 {
     link->announcer.is_pending = false;
     if (link_is_open(link)) {
-        int error = peers_announce(&link->peers, link->nonce, groups_of(link), leases_of(link));
+        const struct peers_groups groups = {.names = groups_of(link),
+                                            .leases = numbers_of(link, lease_of),
+                                            .turns = flags_of(link, uses_turns),
+                                            .spare = flags_of(link, spares_turns)};
+        int error = peers_announce(&link->peers, link->nonce, groups);
         if (!link->announcer.has_failed) {
             log_unannounced(link, error);
         }

@@ -25,6 +25,7 @@ struct link_group {
     bool has_requests, is_awaiting;
     bool is_name_taken;       // set by the actor; this node's record then omits the group
     uint32_t stated_lease_ms; // set by the actor, for this node's record (rule L1); 0: none
+    unsigned peer_flags;      // set by the actor, for that record: a bit for each enum peer_flag
     int64_t lost_ns;   // the send time of the last lease message that may have got no echo, or 0
     int64_t awaits_ns; // the send time of the packet whose acknowledgement the group waits for
     TAILQ_ENTRY(link_group) requesting, awaiting;

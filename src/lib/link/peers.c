@@ -40,6 +40,8 @@ enum { PEERS_MAX = 4096 };
 #define STALE_KEY "stale"   // true if the node has restarted since its encrypted announcement
 #define GROUPS_KEY "groups" // the node's groups, if the transport reports presence per group
 
+static const char *const flag_keys[] = {[PEER_USES_TURNS] = "turns", [PEER_SPARES_TURNS] = "spare"};
+
 enum { IN_DOUBT = -1, FROM_PACKET = -2 };
 
 // How long to wait for the transport to report a known node again before the node is removed.
@@ -99,17 +101,18 @@ static json_t *own_away(const struct peers *peers)
 }
 
 // The most important fields come first in the JSON, because a transport may omit the last ones.
-int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups, json_t *leases)
+int peers_announce(struct peers *peers, uint64_t incarnation, struct peers_groups groups)
 {
     char ip[INET6_ADDRSTRLEN];
     const char *uuid = peers->config->uuid[0] != '\0' ? peers->config->uuid : NULL;
     json_t *about = json_pack(
-        "{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o, s:o, s:s}", "incarnation",
-        (json_int_t)incarnation, "groups", groups, "ip", find_local_address(peers, ip), "uuid",
-        uuid, "agent", peers->config->is_agent ? json_true() : NULL, "keepalive",
-        own_keepalive(peers->config), "leases", leases, "retry", own_retry(peers->config), "away",
-        own_away(peers), "tags", tags_of(peers->config), "addresses", local_address_list(),
-        "version", PACKAGE_VERSION);
+        "{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o, s:o, s:s}",
+        "incarnation", (json_int_t)incarnation, "groups", groups.names, "ip",
+        find_local_address(peers, ip), "uuid", uuid, "agent",
+        peers->config->is_agent ? json_true() : NULL, "keepalive", own_keepalive(peers->config),
+        "leases", groups.leases, "turns", groups.turns, "spare", groups.spare, "retry",
+        own_retry(peers->config), "away", own_away(peers), "tags", tags_of(peers->config),
+        "addresses", local_address_list(), "version", PACKAGE_VERSION);
     char *text = about != NULL ? json_dumps(about, JSON_COMPACT) : NULL;
     json_decref(about);
     bool same = text != NULL && peers->announced != NULL && strcmp(text, peers->announced) == 0;
@@ -129,6 +132,8 @@ char *peers_fit_announcement(const struct peers *peers, size_t max, int *labels_
     json_t *about = json_loads(peers->announced, 0, NULL);
     json_object_set_new(about, SERIAL_KEY, json_integer((json_int_t)peers->serial));
     json_object_del(about, LEASES_KEY); // only a broker's record outlasts a node's connection
+    json_object_del(about, flag_keys[PEER_USES_TURNS]); // these are read from that record too
+    json_object_del(about, flag_keys[PEER_SPARES_TURNS]);
     if (json_array_size(json_object_get(about, "groups")) > GROUPS_LISTED_MAX) {
         json_object_del(about, "groups");
     }
@@ -771,14 +776,15 @@ bool peers_has_foreign_record(const struct peers *peers, const char *node, const
     return !may_list_group(known, quoted) && !shares_group(peers, known);
 }
 
-static int64_t stated_lease_ms(const json_t *about, const char *group)
+// Returns the group's entry of an array in the order of `groups`, or 0.
+static int64_t number_for_group(const json_t *about, const char *key, const char *group)
 {
     size_t index;
     const json_t *name;
     json_array_foreach(json_object_get(about, "groups"), index, name)
     {
         if (json_is_string(name) && strcmp(json_string_value(name), group) == 0) {
-            return json_integer_value(json_array_get(json_object_get(about, LEASES_KEY), index));
+            return json_integer_value(json_array_get(json_object_get(about, key), index));
         }
     }
     return 0;
@@ -800,11 +806,39 @@ int64_t peers_longest_lease_ns(const struct peers *peers, const char *group)
         // Most announcements of a large group state no lease, and need not be parsed.
         if (strstr(text, "\"" LEASES_KEY "\"") != NULL) {
             json_t *about = parse(text);
-            longest_ms = MAX(longest_ms, stated_lease_ms(about, group));
+            longest_ms = MAX(longest_ms, number_for_group(about, LEASES_KEY, group));
             json_decref(about);
         }
     }
     return MIN(longest_ms, LEASE_MAX_MS) * NS_PER_MS;
+}
+
+// The records of an encrypted group count too: a forged flag takes no turn from a node that uses
+// it, and leaves none without a holder.
+bool peers_has_flag(const struct peers *peers, const char *node, enum peer_flag flag,
+                    const char *group)
+{
+    const json_t *known = json_object_get(peers->known, node);
+    const char *text = json_string_value(json_object_get(known, TEXT_KEY));
+    char pattern[sizeof "\"turns\":true"];
+    if (text == NULL) {
+        return false;
+    }
+
+    // This runs for each member in each turn, so only a record with an array is parsed.
+    snprintf(pattern, sizeof pattern, "\"%s\":true", flag_keys[flag]);
+    if (strstr(text, pattern) != NULL) {
+        return true;
+    }
+    snprintf(pattern, sizeof pattern, "\"%s\":[", flag_keys[flag]);
+    if (strstr(text, pattern) == NULL) {
+        return false;
+    }
+
+    json_t *about = parse(text);
+    bool has_flag = number_for_group(about, flag_keys[flag], group) != 0;
+    json_decref(about);
+    return has_flag;
 }
 
 bool peers_has_metadata(const struct peers *peers, const char *node)

@@ -75,11 +75,19 @@ void peers_open(struct peers *peers, uv_loop_t *loop, const struct actor_link_co
 // Frees all entries without callbacks. The loop must run once more to close the handles.
 void peers_close(struct peers *peers);
 
+// What a presence record may say about its node in each group (rule S10).
+enum peer_flag { PEER_USES_TURNS, PEER_SPARES_TURNS };
+
+// The fields of an announcement that describe this node's groups. All but the first may be NULL.
+struct peers_groups {
+    struct json_t *names;
+    struct json_t *leases;        // an array in the order of `names`
+    struct json_t *turns, *spare; // such an array of 0 and 1, or true for all groups
+};
+
 // Announces this node's metadata through ops->announce(), unless the metadata is unchanged. Takes
-// ownership of `groups`, an array of group names, and of `leases`, which is NULL or has this node's
-// leases in that order. Returns 0 or a negative errno.
-int peers_announce(struct peers *peers, uint64_t incarnation, struct json_t *groups,
-                   struct json_t *leases);
+// ownership of the values in `groups`. Returns 0 or a negative errno.
+int peers_announce(struct peers *peers, uint64_t incarnation, struct peers_groups groups);
 
 // Returns this node's metadata for an encrypted packet, without the least important fields if the
 // text would exceed `max` bytes. The labels go last, one by one, and `labels_cut` gets their
@@ -145,6 +153,10 @@ bool peers_presence_concerns(const struct peers_presence *presence, const char *
 
 // Returns the keepalive that the node has announced, in seconds, or 0.
 uint16_t peers_keepalive_s(const struct peers *peers, const char *node);
+
+// Whether the node's presence record has the flag for the group.
+bool peers_has_flag(const struct peers *peers, const char *node, enum peer_flag flag,
+                    const char *group);
 
 enum peer_kind { PEER_UNKNOWN, PEER_PROGRAM, PEER_AGENT };
 

@@ -154,6 +154,9 @@ static struct actor *start(struct membership *membership, struct actor_link_conf
         if (membership->callbacks.leader == NULL && !link->config.wants_minimal) {
             actor->requests.use = ROLE_USE_NONE;
         }
+        if (membership->callbacks.turn == NULL) {
+            group_set_turn_need(actor, TURNS_KEPT);
+        }
         if (actor_link_start(link) == ACTOR_OK) {
             return actor;
         }

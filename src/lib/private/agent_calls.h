@@ -40,4 +40,13 @@ void client_serve_watches(struct actor_client *client);
 // client then reconnects without a backoff.
 void client_excuse_loss(struct actor_client *client);
 
+// What a node needs its turns for (rule S10).
+enum turn_need {
+    TURNS_KEPT,  // not for work, but it takes them anyway; an agent's default
+    TURNS_USED,  // for work, which it announces
+    TURNS_SPARE, // for nothing, so on one broker it leaves them to the members that use them
+};
+
+void group_set_turn_need(struct actor *actor, enum turn_need need);
+
 #endif

@@ -124,6 +124,7 @@ static int join_group(struct stand_in *stand_in, actor_event_fn *on_event)
     actor_config_free(config);
     if (error == ACTOR_OK) {
         stand_in->actor->is_stand_in = true;
+        group_set_turn_need(stand_in->actor, TURNS_KEPT);
     }
     return error;
 }
