@@ -174,6 +174,7 @@ enum status groups_join(struct agent *agent, const struct group_settings *settin
 {
     struct agent_group *group = find_free(agent);
     group->settings = settings;
+    group->is_asked_for_turn = settings->is_asked_for_turn;
     restore_participation(group);
     int error = group->drained ? ACTOR_OK : join_group(group);
     if (error != ACTOR_OK) {

@@ -219,11 +219,13 @@ void reload_carry_over(struct reload *reload)
         const struct agent_group *group = agent_find_group(reload->agent, old->name);
         if (group != NULL) {
             old->participation = agent_group_participation(group);
+            old->is_asked_for_turn = group->is_asked_for_turn;
         }
         if (found == NULL) {
             continue;
         }
         struct group_settings *settings = &reload->next->groups[found - reload->next->groups];
+        settings->is_asked_for_turn = old->is_asked_for_turn;
         if (settings->is_disabled == old->is_disabled ||
             old->participation == PARTICIPATION_DRAINED) {
             settings->participation = old->participation;

@@ -38,6 +38,7 @@ static const struct {
 } kinds[] = {
     {"member", {0}},
     {"minimal", {.minimal = true}},
+    {"turns", {.turn = ignore, .minimal = true}},
     {"station", {.station = true}},
     {"competing", {.leader = ignore}},
     {"leased", {.lease = 3}},

@@ -626,6 +626,8 @@ static void reset_runner(struct runner *runner)
                                  settings->is_address, settings->is_confined);
         runner_registration_name(&runner->registration, settings->command, settings->subject);
         runner->subscription.query = runner->registration.query;
+    } else if (settings->kind == ROLE_TURN) {
+        runner->subscription.query = "turn=1";
     }
     runner->subscription.known_group = runner->role.group;
     runner->subscription.agent = &runner->agent;

@@ -10,7 +10,8 @@ int cmd_is_leader(const struct agent *agent, const struct args *args)
     int status = STATUS_USAGE;
     struct agent timed = *agent;
     timed.response_timeout_s = args->timeout_s > 0 ? (long)(args->timeout_s + 0.999) : 0;
-    json_t *group = rest_group_call(&timed, args, "GET", "", NULL, &status);
+    const char *query = args->is_turn ? "?turn=1" : "";
+    json_t *group = rest_group_call(&timed, args, "GET", query, NULL, &status);
     // Report a rejected request, such as for an unknown group, as a usage error: exit status 1 is
     // reserved for "this node is not the leader".
     if (group == NULL) {

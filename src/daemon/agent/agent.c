@@ -4,6 +4,7 @@
 
 #include "asyncactor/client.h"
 #include "base/os/clock.h"
+#include "lib/private/agent_calls.h"
 
 #include "asyncactor/voting.h"
 
@@ -153,6 +154,32 @@ bool agent_group_has_job(const struct agent_group *group)
            settings_has_explicit_job(group->agent->settings, group->settings);
 }
 
+static enum turn_need turn_need_of(const struct agent_group *group)
+{
+    const struct settings *settings = group->agent->settings;
+    if (group->is_asked_for_turn || settings_has_turn_hook(group->settings)) {
+        return TURNS_USED;
+    }
+    // The turn holder publishes the other topics, and the lists that give indexes.
+    if (!settings->is_minimal) {
+        return TURNS_KEPT;
+    }
+    if (settings->topics != TOPICS_MEMBERS && settings->topics != TOPICS_NONE) {
+        return TURNS_KEPT;
+    }
+    // A node that withholds its value is no candidate for the steady role.
+    if (!agent_group_never_leads(group)) {
+        return TURNS_KEPT;
+    }
+    return TURNS_SPARE;
+}
+
+void agent_group_ask_for_turn(struct agent_group *group)
+{
+    group->is_asked_for_turn = true;
+    agent_group_update_idleness(group);
+}
+
 void agent_group_update_idleness(struct agent_group *group)
 {
     if (group->actor == NULL || group->settings->is_strict || group->agent->settings->is_station) {
@@ -164,6 +191,7 @@ void agent_group_update_idleness(struct agent_group *group)
     } else {
         actor_withdraw_request(group->actor);
     }
+    group_set_turn_need(group->actor, turn_need_of(group));
 }
 
 struct departure_effects agent_group_step(struct agent_group *group, enum departure_input input,

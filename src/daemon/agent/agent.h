@@ -62,9 +62,12 @@ struct departure_effects agent_group_step(struct agent_group *group, enum depart
 // The same for DEPARTURE_RUNNER or DEPARTURE_HOOKS, which also give the agent a use for the role.
 void agent_group_retain_lease(struct agent_group *group, enum departure_input work);
 
-// Tells the library whether this agent has a use for the steady role. Call it after a join, and
-// when the settings have changed.
+// Tells the library whether this agent has a use for the steady role and for the turn. Call it
+// after a join, and when the settings have changed.
 void agent_group_update_idleness(struct agent_group *group);
+
+// Notes that a client works in this node's turns. That counts until the agent restarts (rule S10).
+void agent_group_ask_for_turn(struct agent_group *group);
 
 // Whether this node is currently the group's turn holder, and whether it is the steady leader.
 bool agent_group_has_turn(const struct agent_group *group);

@@ -33,6 +33,7 @@ struct agent_group {
     bool drained;                // the operator has taken this node out of the group
     bool writes_roster;          // this agent renews the retained topic `roster`
     bool seeks_python;           // this agent takes each turn twice (rule X1)
+    bool is_asked_for_turn;      // a client works in this node's turns
     bool rejoins;                // a reload is leaving the group, and will join it again
     unsigned disable_reasons;    // a bit mask of enum disable_reason
     int optional_failures;       // optional health checks that fail; -1: one has no result yet

@@ -169,7 +169,9 @@ static void get_groups(void *context, const struct request *request, struct resp
 static void get_group(struct agent_group *group, const struct request *request,
                       struct response *response)
 {
-    (void)request;
+    if (request_has_flag(request, "turn")) {
+        agent_group_ask_for_turn(group);
+    }
     api_send_json(response, group_json(group->agent->api, group));
 }
 
@@ -283,6 +285,9 @@ static void get_events(void *context, const struct request *request, struct resp
     }
     struct agent_group *followed =
         group != NULL ? group : agent_next_group_or_drained(api->agent, NULL);
+    if (followed != NULL && request_has_flag(request, "turn")) {
+        agent_group_ask_for_turn(followed);
+    }
     bool is_runner = followed != NULL && request_query(request, "runner") != NULL;
     const char *refusal = is_runner ? add_runner(followed, request, stream) : NULL;
     if (has_missed) {
@@ -382,6 +387,7 @@ static void get_leader(struct agent_group *group, const struct request *request,
                        struct response *response)
 {
     (void)request;
+    agent_group_ask_for_turn(group);
     send_leader(response, agent_group_has_turn(group), api_state_leader(group));
 }
 

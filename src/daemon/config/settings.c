@@ -333,6 +333,19 @@ bool settings_has_explicit_job(const struct settings *settings, const struct gro
     return has_job(settings, group, false);
 }
 
+bool settings_has_turn_hook(const struct group_settings *group)
+{
+    const uint64_t turn_events =
+        1U << ACTOR_EVENT_TAG | 1U << ACTOR_EVENT_RENEW | 1U << ACTOR_EVENT_UNTAG;
+    for (int i = 0; i < group->hook_count; i++) {
+        uint64_t events = group->hooks[i].events;
+        if ((events & turn_events) != 0 && !hook_spec_is_wildcard(events)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool settings_never_leads(const struct settings *settings, const struct group_settings *group)
 {
     return group->never_leads || (group->awaits_job && !settings_has_job(settings, group));

@@ -64,6 +64,7 @@ struct group_settings {
     bool never_leads;                 // --never
     bool competes;                    // `never` is set to false
     bool awaits_job;                  // the profile minimal lets it lead only with a job
+    bool is_asked_for_turn;           // as in struct agent_group, kept across reloads
     bool preempts;
     bool has_states, has_summary, has_stations;
     bool waits_for_all;   // from the `service` section
@@ -150,6 +151,9 @@ bool settings_has_work(const struct settings *settings);
 bool settings_has_job(const struct settings *settings, const struct group_settings *group);
 // The same without hooks on `*`, which may only log.
 bool settings_has_explicit_job(const struct settings *settings, const struct group_settings *group);
+
+// Whether the group has a hook on this node's turn. A hook on `*` is none, because it may only log.
+bool settings_has_turn_hook(const struct group_settings *group);
 
 // Whether the group has `never`, or lacks the job that the profile minimal needs for leading.
 bool settings_never_leads(const struct settings *settings, const struct group_settings *group);
