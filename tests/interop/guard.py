@@ -15,7 +15,7 @@ KEYS = {
 }
 # What ours may add to `vers`, and Python nodes skip.
 MORE = {"override", "ready", "left", "heir", "follows", "prefer", "never", "preempt", "away", "rules",
-        "used", "epoch"}
+        "used", "epoch", "minimal"}
 NUMBERS = "version cycle gap nodes splits n_hosts".split()
 CYCLE_MIN, GAP_MIN = 1, 0.1  # of a Python node, unless it is told to override that
 

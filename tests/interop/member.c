@@ -4,7 +4,7 @@
 // {"set_value": 5}, {"enable": null}, {"disable": null},
 // {"update_config": {"version": 2, "cycle": 2, "gap": 0.3, "nodes": 5}}.
 //
-//   member NAME URL PREFIX GROUP VALUE CYCLE GAP NODES
+//   member NAME URL PREFIX GROUP VALUE CYCLE GAP NODES [minimal]
 #include <asyncactor/actor.h>
 
 #include <jansson.h>
@@ -179,10 +179,11 @@ int main(int argc, char **argv)
     struct actor_link_config *link_config = actor_link_config_new();
     struct actor_link *link = NULL;
     config = actor_config_new();
-    if (argc != 9 || link_config == NULL || config == NULL) {
-        fputs("usage: member NAME URL PREFIX GROUP VALUE CYCLE GAP NODES\n", stderr);
+    if (argc < 9 || link_config == NULL || config == NULL) {
+        fputs("usage: member NAME URL PREFIX GROUP VALUE CYCLE GAP NODES [minimal]\n", stderr);
         return 2;
     }
+    actor_link_config_set_minimal(link_config, argc > 9);
     int error = configure(link_config, argv);
     error = error == 0 ? actor_link_new(&link, link_config) : error;
     error = error == 0 ? actor_new(&actor, link, config, on_event, NULL) : error;
