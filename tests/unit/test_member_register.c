@@ -332,6 +332,8 @@ static const struct {
 } python_waits[] = {
     {{0}, true, TIMEOUT},
     {{.full_ring_size = RING}, true, 3 * RING *CYCLE},
+    {{.full_ring_size = RING, .awaits_first_turn = true}, true, 8 * RING *CYCLE},
+    {{.awaits_first_turn = true}, true, TIMEOUT},
     {{.is_present = true}, true, 120 * CYCLE},
     {{.is_present = true, .is_on_ring = true, .full_ring_size = RING}, false, 120 * CYCLE},
 };

@@ -156,6 +156,8 @@ static void update_python_facts(struct group_register *self, int64_t cycle_ns)
                                                        .full_ring_size = python.full_ring_size,
                                                        .is_present = python.is_present,
                                                        .is_on_ring = python.is_on_ring};
+    self->members.facts.python.awaits_first_turn =
+        agent_group_is_enabled(self->group) && actor_beacons_sent(self->group->actor) == 0;
 }
 
 // Call this before step().

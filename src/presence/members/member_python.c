@@ -9,6 +9,9 @@ enum {
     PYTHON_WAIT_CYCLES = 120,
     // An agent must enter a full ring before it can take its turn twice.
     FULL_RING_WAIT_ROUNDS = 3,
+    // Each outsider that enters first costs a round. A longer wait would hide dead firmware.
+    ENTRY_WAIT_ROUNDS_MAX = 8,
+    DOUBLE_TURN_CYCLES = 3, // for both turns and the Python node's beacon
 };
 
 // Whether the member is online by its row alone, and may be a Python node. The firmware core has no
@@ -28,8 +31,13 @@ void member_python_review(const struct member_register *m, struct register_entry
         return;
     }
 
-    int64_t end_ns =
-        m->started_ns + python->cycle_ns * FULL_RING_WAIT_ROUNDS * python->full_ring_size;
+    const int64_t round_ns = python->cycle_ns * python->full_ring_size;
+    int64_t end_ns = m->started_ns + FULL_RING_WAIT_ROUNDS * round_ns;
+    if (python->awaits_first_turn) {
+        const int64_t last_ns = m->started_ns + ENTRY_WAIT_ROUNDS_MAX * round_ns;
+        const int64_t sought_ns = m->facts.now.ns + DOUBLE_TURN_CYCLES * python->cycle_ns;
+        end_ns = MAX(end_ns, MIN(sought_ns, last_ns));
+    }
     // The deadline moves by one cycle at a time, because any node counts as a Python node until it
     // has introduced itself.
     if (python->is_present) {

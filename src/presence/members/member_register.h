@@ -26,6 +26,7 @@ struct python_facts {
     int64_t cycle_ns;
     uint32_t full_ring_size;     // 0: the ring has room
     bool is_present, is_on_ring; // each is true of some Python node
+    bool awaits_first_turn;      // this agent is enabled, and has sent no beacon
 };
 
 // The agent's situation, which the caller brings up to date before each step.
