@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Python nodes, programs and the README's agents, which restart in random order.
 
-RESTARTS_SECONDS sets the length of the run, RESTARTS_PYTHONS the number of Python nodes, and RESTARTS_SEED the order."""
+RESTARTS_SECONDS sets the run's length, RESTARTS_PYTHONS the number of Python nodes, and RESTARTS_SEED the order."""
+import itertools
 import os
 import random
 import subprocess
@@ -97,7 +98,7 @@ class Group:
         """The longest time in which the process has had no turn."""
         tags = self.world.events("tag", node=node)
         stamps = [self.started[node], *(tag.mono for tag in tags), self.stopped.get(node, now())]
-        return max(later - earlier for earlier, later in zip(stamps, stamps[1:]))
+        return max(later - earlier for earlier, later in itertools.pairwise(stamps))
 
 
 def run_and_check(mixed: Mixed, seconds: float) -> None:
