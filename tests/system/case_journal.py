@@ -202,7 +202,7 @@ def return_that_no_agent_heard_has_no_time(world: World) -> None:
 
 @case(seconds=30, timing=TOLERANT, long_lease=True)
 def device_that_was_dead_at_the_first_start_has_left_earlier(world: World) -> None:
-    """Each output marks its time, and not that of a later death, also after a restart and after a loss of the files."""
+    """Each output marks its time, and not that of a later death, also after a restart and without the files."""
     world.start_broker()
     options = (*OPTIONS, "--watch", "tasmota")
     topic, events = Subscriber(world, stations=True), world.tap("actor/g/event")
@@ -213,14 +213,19 @@ def device_that_was_dead_at_the_first_start_has_left_earlier(world: World) -> No
     topic.tap.publish("tele/garage/LWT", b"Offline", retain=True)
     check("earlier" not in read_state(world, "garage", "offline"), "an exact time is marked")
     check(read_state(world, "cellar", "offline")["earlier"], "the state topic has no mark")
-    for heard in [json.loads(each.payload) for each in list(events.heard)], [each.data for each in world.events("leave")]:
+    published = [json.loads(each.payload) for each in list(events.heard)]
+    for heard in published, [each.data for each in world.events("leave")]:
         check([event["member"] for event in heard if event.get("earlier")] == ["cellar"], f"the events are {heard}")
 
+    def marks_of(name):
+        page = api.ask(agent.socket, f"/v1/groups/g/outages?name={name}")[1]
+        return [row.get("earlier") for row in page.get("outages", ())]
+
     def marked():
-        lines = [line.split() for words in (["stations"], ["outages", "--recent"]) for line in ctl(agent, *words).stdout.splitlines()]
-        in_tables = [name for line in lines for name in ("cellar", "garage") if name in line and "before:" in "".join(line)]
-        pages = {name: api.ask(agent.socket, f"/v1/groups/g/outages?name={name}")[1] for name in ("cellar", "garage")}
-        return in_tables, {name: [row.get("earlier") for row in page.get("outages", ())] for name, page in pages.items()}
+        lines = (ctl(agent, "stations").stdout + ctl(agent, "outages", "--recent").stdout).splitlines()
+        names = "cellar", "garage"
+        in_tables = [name for line in lines for name in names if name in line and "before:" in line]
+        return in_tables, {name: marks_of(name) for name in names}
 
     expected = ["cellar", "cellar"], {"cellar": [True], "garage": [None]}
     world.wait("the marks", 5, lambda: marked() == expected)

@@ -82,7 +82,7 @@ def register_waits_for_a_member_that_saves_traffic(world: World) -> None:
 
 @case(seconds=60, timing=TOLERANT, long_lease=True)
 def sleep_needs_no_witness(world: World) -> None:
-    """Of the hosts that vanish while the only agent is stopped, one with `away` in all groups and without a record is asleep."""
+    """A host that vanishes while no agent runs is asleep, if it has `away` in all groups and has left no record."""
     world.start_broker()
     topic, records = Subscriber(world), world.tap("actor/@/+")
     agent, file = stored_agent(world, "a", "--states"), world.dir / "x.conf"
