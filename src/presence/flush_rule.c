@@ -39,9 +39,6 @@ struct flush_mark flush_mark(const struct register_entry *entry)
         row->is_silent,
         row->retry_s,
         row->away_s,
-        // A crash must lose neither a host's sleep, which would be an alarm, nor its waking, which
-        // would hide its death. Stations sleep too often for that.
-        row->is_actord && row->state == NAME_ASLEEP,
     };
     uint64_t digest = 0;
     for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {

@@ -990,10 +990,11 @@ TEST(presumed_sleep_yields_to_the_unconfirmed_leave_of_a_witness)
     ck_assert_str_eq(seen.emitted.text, "-x:lost ");
 }
 
-TEST(sleep_and_waking_of_an_agent_are_flushed)
+// A crash must lose neither a sleep, which would be an alarm, nor its end, which would hide a
+// death.
+TEST(sleep_and_waking_of_a_member_are_flushed)
 {
     settle();
-    member_register_set_actord(&agent, entry_of("x"), true);
     world.back_by_ns = world.now_ns + NS_PER_MINUTE;
     for (int i = 0; i < 2; i++) {
         const struct flush_mark mark = flush_mark(entry_of("x"));
