@@ -102,83 +102,89 @@ static void update_retention(struct actor *actor, bool releases)
     driver_step(actor, &input);
 }
 
+static void step_now(struct actor *actor, struct input input)
+{
+    input.now_ns = clock_boottime_ns();
+    driver_step(actor, &input);
+}
+
+// A new need of turns changes no health, but any step is followed by turn_use_review().
+static void update_health(struct actor *actor, enum request_type request)
+{
+    if (request != REQUEST_TURN_NEED) {
+        actor->turn_use.is_unhealthy = request == REQUEST_UNHEALTHY;
+    }
+    const struct input health = turn_use_health(&actor->turn_use, clock_boottime_ns());
+    driver_step(actor, &health);
+}
+
 static void run_request(struct actor *actor, enum request_type request)
 {
     const struct request_args *args = actor->args;
-    struct input input = {.now_ns = clock_boottime_ns()};
     switch (request) {
     case REQUEST_BEGIN:
         step_first(actor);
-        return;
+        break;
     case REQUEST_VALUE:
-        input.type = INPUT_VALUE;
-        input.value = (struct value){args->value_cbor, args->value_len};
+        step_now(actor,
+                 (struct input){.type = INPUT_VALUE, .value = {args->value_cbor, args->value_len}});
         break;
     case REQUEST_ENABLE:
-        input.type = INPUT_ENABLE;
+        step_now(actor, (struct input){.type = INPUT_ENABLE});
         break;
     case REQUEST_DISABLE:
-        input.type = INPUT_DISABLE;
+        step_now(actor, (struct input){.type = INPUT_DISABLE});
         break;
     case REQUEST_HEALTHY:
     case REQUEST_UNHEALTHY:
-        actor->turn_use.is_unhealthy = request == REQUEST_UNHEALTHY;
-        input = turn_use_health(&actor->turn_use, input.now_ns);
+    case REQUEST_TURN_NEED:
+        update_health(actor, request);
         break;
-    case REQUEST_TURN_NEED: // any step is followed by turn_use_review()
-        input = turn_use_health(&actor->turn_use, input.now_ns);
         break;
     case REQUEST_PARAMS:
-        input.type = INPUT_PARAMS;
-        input.params = &args->params;
         actor->wanted = args->params;
+        step_now(actor, (struct input){.type = INPUT_PARAMS, .params = &args->params});
         break;
     case REQUEST_HAND_OVER:
-        input.type = INPUT_HAND_OVER_TURN;
-        input.name = name_of(args->hand_over_to);
+        step_now(actor,
+                 (struct input){.type = INPUT_HAND_OVER_TURN, .name = name_of(args->hand_over_to)});
         break;
     case REQUEST_SHARDS:
-        input.type = INPUT_SHARDS;
-        input.shards = shard_setup_of(actor);
+        step_now(actor, (struct input){.type = INPUT_SHARDS, .shards = shard_setup_of(actor)});
         break;
     case REQUEST_SHARD_RELEASE:
         release_shards(actor);
-        return;
+        break;
     case REQUEST_AWAY:
-        input.type = INPUT_AWAY;
-        input.span_ns = args->away_ns;
+        step_now(actor, (struct input){.type = INPUT_AWAY, .span_ns = args->away_ns});
         break;
     case REQUEST_DRAINED:
-        input.type = INPUT_DRAINED;
+        step_now(actor, (struct input){.type = INPUT_DRAINED});
         break;
     case REQUEST_MOVE:
-        input.type = INPUT_HAND_OVER_STEADY;
-        input.name = name_of(args->move_to);
+        step_now(actor,
+                 (struct input){.type = INPUT_HAND_OVER_STEADY, .name = name_of(args->move_to)});
         break;
     case REQUEST_EPOCH:
-        input.type = INPUT_EPOCH;
-        input.number = args->epoch;
+        step_now(actor, (struct input){.type = INPUT_EPOCH, .number = args->epoch});
         break;
     case REQUEST_RETAIN:
     case REQUEST_RELEASE:
         update_retention(actor, request == REQUEST_RELEASE);
-        return;
+        break;
     case REQUEST_SERVING:
-        input.type = INPUT_SERVING;
-        input.number = actor->voting->is_serving;
+        step_now(actor, (struct input){.type = INPUT_SERVING, .number = actor->voting->is_serving});
         break;
     case REQUEST_SEEK_PYTHON:
-        input.type = INPUT_SEEK_PYTHON;
-        input.number = actor->seeks_python;
+        step_now(actor, (struct input){.type = INPUT_SEEK_PYTHON, .number = actor->seeks_python});
         break;
     case REQUEST_SOLO:
-        input.type = INPUT_SOLO;
+        step_now(actor, (struct input){.type = INPUT_SOLO});
         break;
     case REQUEST_LEAVE:
     case REQUEST_COUNT:
-        return;
+        break;
     }
-    driver_step(actor, &input);
 }
 
 static bool run_requests(struct link_group *handle)
