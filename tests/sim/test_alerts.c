@@ -913,7 +913,10 @@ TEST(agent_that_has_missed_the_end_of_a_mute_repeats_no_return, .loops = 8)
     away->cut = world.now + 2 * QUIET;
     run_for(QUIET);
     world.muted = 0;
+    run_for(QUIET / 2);
+    other_than(away)->barred = FOREVER;
     run_for(2 * QUIET);
+    expect(&world.agents[world.last.from] == away, "the returned agent has sent a message");
     expect(count_returns(STATION) == 1 && is_true(), "one message has the return");
 }
 
