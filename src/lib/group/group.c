@@ -140,7 +140,6 @@ static void run_request(struct actor *actor, enum request_type request)
     case REQUEST_TURN_NEED:
         update_health(actor, request);
         break;
-        break;
     case REQUEST_PARAMS:
         actor->wanted = args->params;
         step_now(actor, (struct input){.type = INPUT_PARAMS, .params = &args->params});
