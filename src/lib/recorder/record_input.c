@@ -84,6 +84,13 @@ static void store_limits(struct record_input *recorded, const struct input *inpu
     recorded->numbers[3] = input->limits.reported_nodes;
 }
 
+static void store_packet(struct record_input *recorded, const struct received_packet *received)
+{
+    recorded->numbers[0] = received->is_view;
+    recorded->bytes = received->packet;
+    recorded->len = received->len;
+}
+
 static void store_name(struct record_input *recorded, struct name name)
 {
     recorded->bytes = (const uint8_t *)name.text;
@@ -117,9 +124,7 @@ struct record_input record_input_from(const struct input *input,
     struct record_input recorded = {.type = input->type, .now_ns = input->now_ns};
     switch (input->type) {
     case INPUT_MESSAGE:
-        recorded.numbers[0] = received->is_view;
-        recorded.bytes = received->packet;
-        recorded.len = received->len;
+        store_packet(&recorded, received);
         break;
     case INPUT_LINK_UP:
         store_limits(&recorded, input);
@@ -272,6 +277,15 @@ static const char *read_number(const struct record_input *recorded, int64_t leas
     return input->number >= least && input->number <= most ? NULL : "a number is out of range";
 }
 
+static const char *read_away(const struct record_input *recorded, struct input *input)
+{
+    input->span_ns = recorded->numbers[0];
+    if (input->span_ns < 0 || input->span_ns > AWAY_MAX_S * NS_PER_S) {
+        return "the absence must be 0 to 604800 s";
+    }
+    return NULL;
+}
+
 static const char *read_keepalive(const struct record_input *recorded,
                                   struct peer_keepalive *keepalive)
 {
@@ -315,10 +329,7 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_HAND_OVER_TURN:
         return read_name(recorded, &input->name);
     case INPUT_AWAY:
-        input->span_ns = recorded->numbers[0];
-        return input->span_ns >= 0 && input->span_ns <= AWAY_MAX_S * NS_PER_S
-                   ? NULL
-                   : "the absence must be 0 to 604800 s";
+        return read_away(recorded, input);
     case INPUT_HAND_OVER_STEADY:
         return recorded->len > 0 ? read_name(recorded, &input->name) : NULL;
     case INPUT_STATED_LEASE:
