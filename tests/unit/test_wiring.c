@@ -892,6 +892,17 @@ TEST(agents_without_turns_stay_members, .loops = 2)
     }
 }
 
+TEST(agent_that_restarts_after_a_long_silence_is_not_new)
+{
+    start_two_agents_and_a_program(BROKER);
+    count_agents_turns(900);
+    actor_free(a->actor);
+    run_for(30);
+    ck_assert_int_eq(actor_new(&a->actor, a->link, a->config, on_event, a), ACTOR_OK);
+    run_for(5);
+    ASSERT_COUNT(b->events, "join a returned", 1);
+}
+
 TEST(agents_return_when_the_program_leaves_or_is_not_ready, .loops = 2)
 {
     start_two_agents_and_a_program(BROKER);

@@ -129,6 +129,11 @@ static bool is_announced(enum member_reason reason)
 static void mark_gone(struct engine *e, node_id id, enum member_reason reason, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
+    // In a minimal group, a member without turns may have been silent for hours (rule S10). It
+    // would be forgotten at once, and would then return as a new member.
+    if (CORE_HAS_PRESENCE && e->config.is_minimal && node->member && node->ready != READY_YES) {
+        node_cache_touch(e, id);
+    }
     if (!node->gone) {
         node->gone = true;
         node->gone_ns = e->now_ns;
