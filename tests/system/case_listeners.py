@@ -61,7 +61,8 @@ def listener_without_name_is_no_member(world: World) -> None:
     joined = world.await_event("join", 5).mono
     tap = world.tap("actor/@/a")
     world.spawn("second", [*redirected(">/dev/null"), str(ACTORD.parent / "examples/singleton"), "a", world.url])
-    world.wait("the second program's record", 5, lambda: tap.heard and b'"groups":[]' in tap.heard[-1].payload)
+    world.wait("the second program's record", 5, lambda: any(b'"groups":[]' in heard.payload for heard in tap.heard))
+    world.wait("the first program's record again", 5, lambda: b"nightly" in tap.heard[-1].payload)
     first.terminate()
     first.wait(5)
     world.wait("restored record", 5, lambda: any(not heard.payload for heard in tap.heard) and tap.heard[-1].payload)
