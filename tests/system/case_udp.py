@@ -252,6 +252,14 @@ def split_udp(world: World) -> None:
 # --- A neighbouring group with the same name and another key ---------------------------------------
 
 
+def add_second_network(lan: Lan) -> None:
+    """Connects the first two hosts by a cable on eth1."""
+    # If both ends have one index, the kernel reports the carrier up to a real second late. That is long on the virtual clock.
+    lan.host(1).ip(f"link add eth1 index 101 type veth peer name eth1 index 102 netns {lan.host(2).process.pid}")
+    for number in 1, 2:
+        lan.host(number).ip(f"address add 10.78.0.{number}/24 dev eth1", "link set eth1 up")
+
+
 def start_with_key(world: World, name: str, digit: str, *options: str) -> Node:
     key = world.dir / f"{name}.key"
     key.touch(0o600)
@@ -282,9 +290,7 @@ def other_key_does_not_hold_udp(world: World) -> None:
     """A host that hears only a neighbour on the interface of its route still moves to its own group."""
     world.overlap_allowed = float("inf")
     lan = start_lan(world, "abx", BY_ROUTE)
-    lan.host(1).ip(f"link add eth1 type veth peer name eth1 netns {lan.host(2).process.pid}")
-    for number in 1, 2:
-        lan.host(number).ip(f"address add 10.78.0.{number}/24 dev eth1", "link set eth1 up")
+    add_second_network(lan)
     lan.host(2).ip("link set eth0 down", "route replace default dev eth1")
     a = start_with_key(world, "a", "2")
     up = world.await_event("link-up", 5, node=a)
@@ -313,9 +319,7 @@ def start_two_networks(world: World) -> Lan:
     """The hosts a and b share the LAN, and a second network on eth1."""
     world.overlap_allowed = float("inf")
     lan = start_lan(world, "ab", BY_ROUTE)
-    lan.host(1).ip(f"link add eth1 type veth peer name eth1 netns {lan.host(2).process.pid}")
-    for number in 1, 2:
-        lan.host(number).ip(f"address add 10.78.0.{number}/24 dev eth1", "link set eth1 up")
+    add_second_network(lan)
     return lan
 
 
