@@ -32,23 +32,37 @@ bool tag_room_fits(const struct tag_room *room, const char *key, const char *tex
     return MAGIC_BYTES + header_bytes + all.bytes <= TAGS_MAX_BYTES;
 }
 
+// Returns the quote that ends a JSON string, or the opening quote itself if there is none.
+static char *closing_quote(char *opening)
+{
+    for (char *at = opening + 1; *at != '\0'; at++) {
+        if (*at == '"') {
+            return at;
+        }
+        if (*at == '\\' && at[1] != '\0') {
+            at++;
+        }
+    }
+    return opening;
+}
+
 // Returns the last separator before a value of the outer object (`level` 1) or of an object or
 // array within it (2): a comma, or the opening bracket. Returns NULL if there is none.
 static char *find_last_separator(char *object, int level)
 {
     char *separator = NULL;
-    bool quoted = false;
     int depth = 0;
     for (char *at = object; *at != '\0'; at++) {
-        if (quoted && *at == '\\' && at[1] != '\0') {
-            at++;
-        } else if (*at == '"') {
-            quoted = !quoted;
-        } else if (!quoted) {
-            depth += (*at == '{' || *at == '[') - (*at == '}' || *at == ']');
-            if (depth == level && (*at == ',' || *at == '{' || *at == '[')) {
-                separator = at;
-            }
+        if (*at == '"') {
+            at = closing_quote(at);
+        } else if (*at == '{' || *at == '[') {
+            depth++;
+        } else if (*at == '}' || *at == ']') {
+            depth--;
+        }
+
+        if (depth == level && strchr(",{[", *at) != NULL) {
+            separator = at;
         }
     }
     return separator;
