@@ -126,12 +126,20 @@ static bool is_announced(enum member_reason reason)
     return reason == MEMBER_LEFT || reason == MEMBER_FAILED;
 }
 
+// In a minimal group, a member without turns sends nothing for hours (rule S10).
+static bool may_be_long_silent(const struct engine *e, const struct node *node)
+{
+    if (!CORE_HAS_PRESENCE || !e->config.is_minimal) {
+        return false;
+    }
+    return node->member && node->ready != READY_YES;
+}
+
 static void mark_gone(struct engine *e, node_id id, enum member_reason reason, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    // In a minimal group, a member without turns may have been silent for hours (rule S10). It
-    // would be forgotten at once, and would then return as a new member.
-    if (CORE_HAS_PRESENCE && e->config.is_minimal && node->member && node->ready != READY_YES) {
+    // Such a member would be forgotten at once, and would then return as a new member.
+    if (may_be_long_silent(e, node)) {
         node_cache_touch(e, id);
     }
     if (!node->gone) {
