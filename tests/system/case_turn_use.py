@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Which members announce a use for the turn, and which agents leave it to them (rule S10)."""
 import json
-import time
 from typing import Sequence
 
 import api
@@ -19,10 +18,13 @@ TAG_HOOK = ("--on", "tag=true")
 
 def check_takers(world: World, takers: Sequence[Node], others: Sequence[Node]) -> None:
     """Once the group has settled, each of the takers gets turns, and none of the others."""
-    time.sleep(3 * world.timing.turn_max)
+    # The others withhold their values from the start of a taker's turn, and the next turn may be planned by then.
+    world.await_all_tagged(takers, now())
+    world.await_turns(2, now())
+
     began = now()
     world.await_all_tagged(takers, began)
-    time.sleep(max(0.0, began + 6 * world.timing.turn_max - now()))
+    world.await_turns(6, began)
     wasted = [node.name for node in others if world.events("tag", began, node)]
     check(not wasted, f"{wasted} took turns")
 
