@@ -27,7 +27,7 @@ static bool is_present(enum alert_status status)
 // Whether a message holds a name with this status: it calls the name neither missing nor back.
 static bool is_held(enum alert_status status)
 {
-    return status == ALERT_MUTED || status == ALERT_LEAVE_PENDING;
+    return status == ALERT_MUTED || status == ALERT_LEAVE_PENDING || status == ALERT_BEHIND;
 }
 
 // --- A name's history ----------------------------------------------------------------------------
@@ -40,6 +40,7 @@ void alert_name_init(struct alert_name *name, const char *text)
                                 .away = no_period,
                                 .hold = no_period,
                                 .flapping_ns = ALERT_LONG_AGO};
+    alert_site_memory_init(&name->site);
     memcpy(name->text, text, strnlen(text, sizeof name->text - 1));
 }
 
@@ -77,6 +78,14 @@ static void end_period(struct alert_name *name, const struct alert_times *times,
 {
     struct alert_period *period = &name->periods[0];
     period->ended_ns = at_ns;
+    // AL16: the gateway's absence explains this leave, which thus does not count as flapping.
+    if (status == ALERT_BEHIND) {
+        period->status = ALERT_BEHIND;
+        if (name->flapping_ns == period->began_ns) {
+            name->is_flapping = false;
+            name->flapping_ns = ALERT_LONG_AGO;
+        }
+    }
     if (!is_present(status) || period->status != ALERT_MISSING || name->is_flapping) {
         return;
     }
@@ -147,6 +156,21 @@ static void note_past_absence(struct alert_name *name, const struct alert_times 
     alert_name_note(name, times, ALERT_PRESENT, absence->ended_ns);
 }
 
+// AL16: a row does not show whether an absence was behind the gateway, so only one that this agent
+// has seen begin counts.
+static bool may_have_been_behind(const struct alert_name *name, const struct alert_times *times,
+                                 const struct alert_register_view *view,
+                                 const struct alert_period *absence)
+{
+    if (!view->has_gateway) {
+        return false;
+    }
+    if (!is_missing(name->status)) {
+        return true;
+    }
+    return absence->began_ns > name->changed_ns + alert_precision_ns(times);
+}
+
 void alert_name_catch_up(struct alert_name *name, const struct alert_times *times,
                          const struct alert_register_view *view, int64_t since_ns)
 {
@@ -157,8 +181,9 @@ void alert_name_catch_up(struct alert_name *name, const struct alert_times *time
         alert_name_note(name, times, ALERT_PRESENT, oldest->began_ns - 1);
     }
     for (int i = ROW_ABSENCES - 1; i >= 0 && view->status != ALERT_MUTED; i--) {
-        if (view->absences[i].ended_ns > since_ns) {
-            note_past_absence(name, times, &view->absences[i], view->unmuted_ns);
+        const struct alert_period *absence = &view->absences[i];
+        if (absence->ended_ns > since_ns && !may_have_been_behind(name, times, view, absence)) {
+            note_past_absence(name, times, absence, view->unmuted_ns);
         }
     }
     if (!is_missing(view->status)) {
@@ -186,7 +211,10 @@ bool alert_name_is_idle(const struct alert_name *name, int64_t horizon_ns)
     if (name->status == ALERT_FORGOTTEN) {
         return true;
     }
-    return !is_missing(name->status) && name->changed_ns <= horizon_ns;
+    if (is_missing(name->status) || name->status == ALERT_BEHIND) {
+        return false;
+    }
+    return name->changed_ns <= horizon_ns;
 }
 
 // --- What a receiver knows (AL12) ----------------------------------------------------------------
@@ -366,6 +394,7 @@ unsigned alert_items(const struct alert_knowledge *knowledge, const struct alert
         return items | (is_reported ? ALERT_ITEM_FORGOTTEN : 0);
     case ALERT_LEAVE_PENDING:
     case ALERT_MUTED:
+    case ALERT_BEHIND:
         break;
     }
     return items;
@@ -388,6 +417,8 @@ struct survey {
     const struct alert_times *times;
     int64_t covered_ns;
     struct gathering leaves, returns;
+    bool has_prompt_alarm; // some alarm does not wait for its site (AL15)
+    int64_t released_ns;   // when the first alarm stopped being behind its gateway (AL16)
     struct alert_news news;
 };
 
@@ -419,9 +450,40 @@ static void survey_missing(struct survey *survey, const struct alert_name *name,
     const int64_t from_ns = counts_ns(name, survey->times);
     if (from_ns > survey->times->now_ns) {
         review_at(survey, from_ns);
-    } else if ((items & ALARMS) != 0) {
-        gather(&survey->leaves, from_ns);
+        return;
     }
+    if ((items & ALARMS) == 0) {
+        return;
+    }
+
+    gather(&survey->leaves, from_ns);
+    if (!name->site.waits) {
+        survey->has_prompt_alarm = true;
+    }
+    if (name->site.release_ns != ALERT_NEVER) {
+        survey->released_ns = MIN(survey->released_ns, from_ns);
+    }
+}
+
+// Returns when the alarms have gathered, or ALERT_NEVER if there are none.
+static int64_t alarm_ns(const struct survey *survey)
+{
+    const struct alert_times *times = survey->times;
+    if (survey->leaves.first_ns == ALERT_NEVER) {
+        return ALERT_NEVER;
+    }
+    // AL15: the rest of a silent site will leave within the gather time.
+    if (!survey->has_prompt_alarm) {
+        return survey->leaves.first_ns + alert_gather_ns(times);
+    }
+
+    const int64_t due_ns = gathered_ns(&survey->leaves, times);
+    // AL16: a name has had its gather time since the gateway's return, so no later leave adds to
+    // it.
+    if (survey->released_ns != ALERT_NEVER) {
+        return MIN(due_ns, survey->released_ns + times->wait_ns);
+    }
+    return due_ns;
 }
 
 static void survey_name(struct survey *survey, const struct alert_name *name,
@@ -466,11 +528,12 @@ struct alert_news alert_news_survey(const struct alert_knowledge *knowledge,
 {
     const struct gathering none = {ALERT_NEVER, ALERT_LONG_AGO};
     const int64_t reminder_ns = alert_reminder_ns(muted_ns, times->now_ns);
-    struct survey survey = {times,
-                            knowledge->covered_ns,
-                            none,
-                            none,
-                            {.other_ns = ALERT_NEVER, .review_ns = ALERT_NEVER}};
+    struct survey survey = {.times = times,
+                            .covered_ns = knowledge->covered_ns,
+                            .leaves = none,
+                            .returns = none,
+                            .released_ns = ALERT_NEVER,
+                            .news = {.other_ns = ALERT_NEVER, .review_ns = ALERT_NEVER}};
     for (uint32_t i = 0; i < count; i++) {
         survey_name(&survey, &names[i], knowledge->reported[i],
                     alert_items(knowledge, names, i, times));
@@ -481,7 +544,7 @@ struct alert_news alert_news_survey(const struct alert_knowledge *knowledge,
     if (muted_ns != ALERT_NEVER) {
         review_at(&survey, MAX(muted_ns, reminder_ns) + WEEK_NS);
     }
-    survey.news.alarm_ns = gathered_ns(&survey.leaves, times);
+    survey.news.alarm_ns = alarm_ns(&survey);
     if (survey.returns.first_ns != ALERT_NEVER) {
         survey.news.other_ns = gathered_ns(&survey.returns, times);
     }

@@ -6,6 +6,7 @@
 #define PRESENCE_ALERT_NEWS_H
 
 #include "alert_sender.h"
+#include "alert_sites.h"
 #include "presence/register.h"
 
 enum alert_status {
@@ -16,6 +17,7 @@ enum alert_status {
     ALERT_MUTED,   // the name is muted, whatever its state
     ALERT_ENDED,   // the name is a program that has ended, and is not `expected`
     ALERT_FORGOTTEN,
+    ALERT_BEHIND, // the name is offline behind a gateway (AL16)
 };
 
 // A period in which a name was not present. `ended_ns` is ALERT_NEVER while it lasts.
@@ -34,6 +36,7 @@ struct alert_name {
     // The last period in which the name was muted or its leave was pending.
     struct alert_period hold;
     int64_t flapping_ns; // when the name last began to flap (rule AL10)
+    struct alert_site_memory site;
     enum alert_status status;
     bool is_flapping; // the name was flapping at `changed_ns`
     bool is_seen;     // a mark for the caller's own use
@@ -47,6 +50,7 @@ struct alert_register_view {
     int64_t unmuted_ns; // the end of the name's last mute, or ALERT_LONG_AGO
     // The absences that have ended, newest first; or zeros.
     struct alert_period absences[ROW_ABSENCES];
+    bool has_gateway; // see struct alert_node
 };
 
 void alert_name_init(struct alert_name *name, const char *text);
@@ -63,7 +67,7 @@ void alert_name_catch_up(struct alert_name *name, const struct alert_times *time
 int64_t alert_horizon_ns(const struct alert_times *times, int64_t covered_ns);
 
 // Whether the name's history may be deleted, provided that it is ALERT_UNREPORTED for each
-// receiver.
+// receiver, and that its node is idle.
 bool alert_name_is_idle(const struct alert_name *name, int64_t horizon_ns);
 
 // What the messages to a receiver have last said of a name.
