@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""`actord --check` prints every setting in effect, so that users can compare hosts by it."""
+"""`actord --check` prints every setting in effect, so that users can compare hosts by it, and what follows from them."""
 
 import re
 import secrets
@@ -56,3 +56,28 @@ def check_prints_service_settings(world: World) -> None:
         check(done.returncode == 0 and "SECRET" not in done.stdout, done)
         check(done.stdout not in outputs, f"the output does not show {line}")
         outputs.add(done.stdout)
+
+
+@case(seconds=1)
+def check_prints_the_outage_of_an_agent(world: World) -> None:
+    """A command beside an agent outlasts the same outage as in command mode. A service spends the lease on its stop."""
+
+    def outage(lease: str, *command: str) -> str:
+        done = world.run("--check", "-t", "mqtt://127.0.0.1", "-g", "g", "--lease", lease, "--keepalive=30", *command)
+        return re.search("that the job outlasts: (.*)", done.stdout)[1]
+
+    check(outage("3") == outage("3", "--", "true") == "0.9 s", outage("3"))
+    for lease, seconds in (("10", "2.5 s"), ("23", "11.2 s")):
+        check(outage(lease, "--", "true") == seconds, outage(lease, "--", "true"))
+        both = outage(lease)
+        check(both.startswith(f"{seconds} for a command") and ", 1 s for a service" in both, both)
+
+
+@case(seconds=1)
+def check_counts_no_member_list_with_never(world: World) -> None:
+    """A group in which every member has `never` sends only beacons."""
+    options = ("--check", "-t", "mqtt://127.0.0.1", "-g", "g")
+    plain, never = world.run(*options).stdout, world.run(*options, "--never").stdout
+    check("one beacon and one member list\n" in plain and "failover, host silent" in plain, plain)
+    check("one beacon\n" in never and "idle packets: 0.1 per second" in never, never)
+    check("no steady leader" in never and "failover, host silent" not in never, never)

@@ -57,7 +57,7 @@ static void print_strict(const struct settings *settings, const struct group_set
     check_strict_print_guarantees(settings, group);
 }
 
-static void print_turns(const struct actor_times *times, bool is_prompt, bool is_minimal)
+static void print_turns(const struct actor_times *times, bool is_prompt, bool has_lists)
 {
     printf("  next turn, process killed: at most %g s\n",
            bound(is_prompt ? times->told_turn_ns : times->turn_ns));
@@ -66,7 +66,7 @@ static void print_turns(const struct actor_times *times, bool is_prompt, bool is
            "s after a message took longer than %g s\n",
            seconds(times->cycle_ns), seconds(times->gap_ns));
     printf("  %.0f turns a day; each costs the whole group one beacon%s\n", times->turns_a_day,
-           is_minimal ? "" : " and one member list");
+           has_lists ? " and one member list" : "");
 }
 
 static void print_group(const struct settings *settings, const struct group_settings *group)
@@ -86,9 +86,12 @@ static void print_group(const struct settings *settings, const struct group_sett
            seconds(times.cycle_ns), seconds(times.gap_ns), seconds(times.settle_ns),
            seconds(actor_config_steady_time(config, ACTOR_TIME_LEASE)));
     unsigned voters = actor_config_voters(config);
-    bool has_leader = !settings->is_minimal || !settings_never_leads(settings, group);
+    bool has_leader = !settings_never_leads(settings, group);
+    bool has_lists = has_leader && !settings->is_minimal; // rule S3
     if (has_leader) {
         print_failover(silent_ns, prompt_ns);
+    } else if (group->never_leads) {
+        printf("  no steady leader while all members have the setting never\n");
     } else {
         printf("  no steady leader under the profile minimal, until an agent has a job\n");
         actor_config_set_never(group->config, true); // for the times of a leave
@@ -103,7 +106,7 @@ static void print_group(const struct settings *settings, const struct group_sett
     check_voting_print(settings, group);
     printf("  idle packets: %.1f per second%s\n",
            (voters > 0 ? voters : has_leader) / heartbeat +
-               (settings->is_minimal ? 1 : 2) * times.turns_a_day / 86400,
+               (has_lists ? 2 : 1) * times.turns_a_day / 86400,
            settings->added_link_count > 0 ? " on each link" : "");
     if (settings->added_link_count > 0) {
         printf("  %d links: the loss of one changes no role, and the bounds hold while any link "
@@ -112,7 +115,7 @@ static void print_group(const struct settings *settings, const struct group_sett
     }
     printf("  the failover bounds hold while messages take less than a quarter gap (%g s)\n",
            seconds(times.gap_ns / 4));
-    print_turns(&times, is_prompt, settings->is_minimal);
+    print_turns(&times, is_prompt, has_lists);
     check_members_print(settings, group);
     if (settings->is_encrypted) {
         printf("  all packets are encrypted: Python nodes cannot take part, and a killed process "

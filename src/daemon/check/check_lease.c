@@ -52,8 +52,7 @@ static struct lease_times times_of(const struct settings *settings,
                                 .left_ns = lease_span_ns(lease_ns, keepalive_ns) - interval_ns,
                                 .notice_ns = notice_ns,
                                 .is_keepalive_shorter = keepalive_ns > 0 && keepalive_ns < lease_ns,
-                                // Only the runner knows the grace of any other command.
-                                .grace_ns = settings->command != NULL ? grace_ns : notice_ns};
+                                .grace_ns = grace_ns};
 }
 
 // Converts to seconds, rounded down to a tenth.
@@ -64,9 +63,9 @@ static double at_least(int64_t ns)
 }
 
 // Assumes that the outage begins just before a heartbeat (rule L9).
-static int64_t outage_ns(const struct lease_times *times)
+static int64_t outage_ns(const struct lease_times *times, int64_t grace_ns)
 {
-    int64_t stop_ns = KILL_MARGIN_NS + MIN(times->grace_ns, times->notice_ns);
+    int64_t stop_ns = KILL_MARGIN_NS + MIN(grace_ns, times->notice_ns);
     return times->left_ns - MAX(stop_ns, times->gap_ns / 4) - RECONNECTION_NS;
 }
 
@@ -79,13 +78,21 @@ void check_lease_print(const struct settings *settings, const struct group_setti
     if (transport_of(settings)->set_pace == NULL || settings->added_link_count > 0) {
         return; // the job does not depend on one broker
     }
-    double outage = at_least(outage_ns(&times));
-    if (outage > 0) {
-        printf("  outage of the broker that the job outlasts: %g s\n", outage);
-    } else {
+    double outage = at_least(outage_ns(&times, times.grace_ns));
+    if (outage <= 0) {
         printf("  outage of the broker that the job outlasts: none; that needs a longer lease or "
                "keepalive\n");
+        return;
     }
+
+    // An agent does not know the grace of its runners. A service takes the longest that fits.
+    double least = at_least(outage_ns(&times, times.notice_ns));
+    printf("  outage of the broker that the job outlasts: %g s", outage);
+    if (settings->command == NULL && least < outage) {
+        printf(" for a command with the default grace, %g s for a service or the longest grace",
+               least);
+    }
+    printf("\n");
 }
 
 void check_lease_warn(const struct settings *settings)

@@ -104,9 +104,9 @@ const struct option_def options_table[] = {
      .type = WORD,
      .argument = "NAME",
      .words = profiles,
-     .help = "defaults for a kind of network: lan for fast failover, metered for few packets, "
-             "minimal for only beacons, joins and leaves, station to only receive beacons and "
-             "report to agents, quiet to only report",
+     .help = "defaults for a kind of network: lan for fast failover, minimal for only beacons, "
+             "joins and leaves, metered for all roles with a long lease, station to only receive "
+             "beacons and report to agents, quiet to only report",
      .set_value = option_set_profile},
     {.name = "cycle",
      .type = SECONDS,
@@ -133,7 +133,7 @@ const struct option_def options_table[] = {
      .argument = "S",
      .help = "how long this node stays the steady leader after its last heartbeat",
      .more = "from 2 * gap (or the word shortest) to 2 * cycle + 2 * gap (or the word longest)",
-     .default_value = "2 gap",
+     .default_value = "2 gap; 10 with a command; longest under the profiles minimal and metered",
      .words = leases,
      .set_value = option_set_lease},
     {.name = "nodes",
@@ -142,7 +142,8 @@ const struct option_def options_table[] = {
      .argument = "N",
      .minimum = 1,
      .maximum = 64,
-     .help = "number of nodes that take turns",
+     .help = "length of the history, from which the next sender is chosen; further nodes "
+             "enter it in rotation",
      .more = "or -1 for all",
      .default_value = "5",
      .group_number = actor_config_set_nodes},
@@ -250,7 +251,8 @@ const struct option_def options_table[] = {
      .argument = "S",
      .minimum = 0,
      .maximum = 604800,
-     .help = "on shutdown, ask the group to reserve this node's index for S seconds",
+     .help = "at a stop, announce an absence: for S seconds this node is asleep, causes no leave "
+             "and no alarm, and keeps its index",
      .default_value = "0: no announcement",
      .field = GROUP_FIELD(away_ns)},
     {.name = "value",
@@ -397,8 +399,9 @@ const struct option_def options_table[] = {
      .argument = "S",
      .minimum = 1,
      .maximum = 3600,
-     .help = "step down after this time without an acknowledgement from the transport",
-     .default_value = "5",
+     .help = "this node's loss of power shows after 1.5 times S on MQTT; it also steps down "
+             "after S without an acknowledgement from the transport",
+     .default_value = "5; 120 with a command, and under the profiles minimal, station and quiet",
      .link_time = actor_link_config_set_keepalive,
      .field = AGENT_FIELD(keepalive_ns)},
     {.name = "report-every",
