@@ -35,8 +35,8 @@ struct actor_core_config {
     const char *name; // 1 to 64 bytes, unique in the group
     // Identifies this run of the node: random, 1 to 2^53 - 1, and different at each start.
     uint64_t number;
-    // The cycle is the length of one turn (0: 10 s). The gap is the longest time that a packet may
-    // take to reach the other nodes (0: 1.5 s). A node that joins a running group adopts the
+    // The gap is the longest time that a packet may take to reach the other nodes (0: 1.5 s). A
+    // turn lasts the cycle (0: 10 s) minus the gap. A node that joins a running group adopts the
     // group's values.
     int64_t cycle_ns, gap_ns;
     int value; // if the beacons of two nodes collide, the higher value wins

@@ -32,7 +32,7 @@ struct actor_callbacks {
     bool minimal;
     // The turn holder has changed. `name` is "" while none is known. Minimal agents leave the turns
     // to a program that sets this, or calls actor_may_act() for the turn. This pointer must follow
-    // `minimal`, because programs for release 0.5.0 leave the padding after that undefined.
+    // `minimal`, because a program whose struct ends there leaves the padding undefined.
     void (*turn)(void *context, const char *name, bool is_self);
     // A station's beacons have stopped, or arrive again.
     void (*beacons)(void *context, bool arrive);
