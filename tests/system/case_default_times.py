@@ -59,7 +59,7 @@ def time_after_broker_restart(profile):
     return max(RECONNECTING, int(found[profile]))
 
 
-def play_members(world, profile, keepalive, *blocks):
+def play_members(world, profile, keepalive, *blocks, when_running=""):
     require_virtual_clock()
     world.start_broker()
     topic = Subscriber(world, group="office")
@@ -68,6 +68,9 @@ def play_members(world, profile, keepalive, *blocks):
         host.run("".join(map(manual.block, blocks)))
         start(host)
     topic.expect("join", [host.name for host in hosts], 30)
+    if when_running:
+        for host in hosts:
+            host.run(when_running)
     wait_until(now() + MINUTE)
     _, stopped, crashed, unplugged, unnoticed = hosts
 
@@ -93,6 +96,7 @@ def play_members(world, profile, keepalive, *blocks):
     later = {(event["event"], event["member"]) for event in topic.collect()}
     check(later <= {("join", host.name) for host in hosts[:-1]}, f"the topic also has {later}")
     world.note(f"{len(topic.collect())} joins repeated")
+    return hosts[:-1]
 
 
 @case(seconds=60, timing=DEFAULTS, slack=0.05)
@@ -105,6 +109,15 @@ def members_at_default_times(world: World) -> None:
 def minimal_members_at_default_times(world: World) -> None:
     """The same under the profile `minimal`."""
     play_members(world, "minimal", 120, "beacons-start", "beacons-minimal")
+
+
+@case(seconds=60, timing=DEFAULTS, slack=0.05)
+def members_with_a_long_cycle_at_default_times(world: World) -> None:
+    """The same times hold after a running `minimal` group has got the longer cycle of doc/beacons.md."""
+    blocks = ("beacons-start", "beacons-minimal")
+    for host in play_members(world, "minimal", 120, *blocks, when_running=manual.block("beacons-cycle")):
+        parameters = api.ask(host.socket, "/v1/groups/office")[1]["parameters"]
+        check(parameters["cycle"] == 30, f"{host.name} has {parameters}")
 
 
 class Fleet:

@@ -10,7 +10,7 @@ from case_sensor import MINIMAL, await_poller, check_keeps_polling, start_sensor
 from cases import case
 from clock import check, check_duration, now, wait_until
 from ctl import Runner, ask, ctl, start_agent
-from member_program import await_leader, start_listener
+from member_program import await_leader, start_listener, start_member
 from processes import Node
 from world import DEFAULTS, World
 
@@ -34,7 +34,7 @@ def second_copy_of_the_example_exits(world: World) -> None:
     second = start_sensor(world, "a")
     second.may_end = True
     check(second.wait(5) == 1, f"the second copy has ended with {second.process.returncode}")
-    check(second.log[-1].startswith("ended: another process already uses the node name a"), second.log)
+    check(second.log[-1].startswith("libasyncactor: g: another process already uses the node name a"), second.log)
     check_keeps_polling(world, first, standby, 20)
 
 
@@ -382,3 +382,15 @@ def record_of_a_dead_namesake_causes_no_warning(world: World) -> None:
     for host, count in zip(hosts, (1, 0), strict=True):
         queries = [heard.payload for heard in tap.heard if f'"{host.name}"'.encode() in heard.payload]
         check(len(queries) == count and not host.said("also uses the node name"), f"{queries} {host.log}")
+
+
+@case(seconds=20, timing=DEFAULTS)
+def callback_ended_gets_the_cause(world: World) -> None:
+    """examples/member/member.c prints the cause that the callback gets."""
+    world.start_broker()
+    first, _ = start_member(world, "a"), start_member(world, "b")
+    world.wait("the other's join", 15, lambda: "join: b" in first.log)
+    second = start_member(world, "a")
+    second.may_end = True
+    check(second.wait(5) == 1, f"the second copy has ended with {second.process.returncode}")
+    check(second.log[-1].startswith("ended: another process already uses the node name a"), second.log)

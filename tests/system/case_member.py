@@ -67,7 +67,7 @@ def member_of_readme(world: World) -> None:
     example = (ROOT / "examples/member/sensor.c").read_text()
     source, minimal = manual.blocks("readme-member")[0], ".minimal = true, "
     check(minimal in source, "the README's program is not minimal, although its agents are")
-    is_same = example.replace(minimal, "").endswith(source.replace(minimal, ""))
+    is_same = source.replace(minimal, "") in example
     check(is_same, "the README's program differs from sensor.c in more than its profile")
     world.timing = DEFAULTS
     world.start_broker()

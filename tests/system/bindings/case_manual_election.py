@@ -4,6 +4,7 @@
 tests/system/case_manual_operator.py runs the commands of doc/election.md."""
 
 import itertools
+import re
 import subprocess
 import textwrap
 
@@ -104,21 +105,27 @@ def election_in_c(world: World) -> None:
 
 @case(seconds=50, timing=DEFAULTS)
 def turns_in_c(world: World) -> None:
-    """Two copies of the program under "Taking turns" work alternately, a whole turn each, and name the holder."""
+    """With the changes under "Taking turns", two copies of the README's program poll alternately, a whole turn each."""
     world.start_broker()
-    shell, run = build_in_c(world, "turns.c", *manual.blocks("library-turns"))
+    source, command = manual.blocks("readme-member")
+    section = (ROOT / "doc/library.md").read_text().partition("## Taking turns")[2].partition("\n## ")[0]
+    for old, new in re.findall(r"`([^`]+)`\s+with\s+`([^`]+)`", section):
+        check(old in source, f"the README's program lacks {old}")
+        source = source.replace(old, new)
+    source = source.replace('"polling the sensor\\n"', '"%s works\\n", name')
+    shell, run = build_in_c(world, "sensor.c", source, command)
     output = world.dir / "output"  # one file for both copies keeps their lines in order
     output.touch()
-    copies = [Program(world, name, *shell, f"exec {run.replace('one', name)} 2>>output") for name in ("one", "two")]
+    copies = [Program(world, name, *shell, f"exec {run} {name} 2>>output") for name in ("one", "two")]
 
     def steps_in_a_row() -> list[int]:
         steps = [line for line in output.read_text().splitlines() if line.endswith(" works")]
         return [len(list(same)) for _, same in itertools.groupby(steps)]
 
     world.wait("four changes of the worker", 120, lambda: len(steps_in_a_row()) > 4)
-    # Copies that work at once alternate after each step. A turn of 8.5 s has room for eight steps.
-    check(min(steps_in_a_row()[:4]) >= 7, output.read_text())
-    check({"turn: me", "turn: one", "turn: two"} <= set(output.read_text().splitlines()), output.read_text())
+    # Copies that work at once alternate after each step. A turn of 8.5 s has room for 33 steps.
+    check(min(steps_in_a_row()[:4]) >= 30, output.read_text())
+    check({"leader: me", "leader: one", "leader: two"} <= set(output.read_text().splitlines()), output.read_text())
     for copy in copies:
         copy.terminate()
         check(copy.wait(3) == 0, f"{copy.name} has ended with {copy.process.returncode}")
@@ -126,21 +133,21 @@ def turns_in_c(world: World) -> None:
 
 @case(seconds=50, timing=DEFAULTS)
 def events_of_asyncactor_in_c(world: World) -> None:
-    """Two copies of the program of doc/migrating.md take turns, refuse a third under a taken name, and stop."""
+    """Two copies of the full API's program take turns, send readings, refuse a third under a taken name, and stop."""
     world.start_broker()
     agent = world.node("agent", "--never", groups=["turns"])
-    shell, run = build_in_c(world, "tagged.c", *manual.blocks("migrating-asyncactor"))
-    copies = [Program(world, name, *shell, f"exec {run.replace('one', name)}") for name in ("one", "two")]
+    shell, run = build_in_c(world, "node.c", manual.block("library-hello"), "cc node.c -lasyncactor -o node && ./node")
+    copies = [Program(world, name, *shell, f"exec {run} {name} {world.url}") for name in ("one", "two")]
 
     def has_seen_all(copy: Program, other: Program) -> bool:
         lines = {"my turn begins", "my turn has ended", f"{other.name} has the turn, with the value 42"}
-        return lines <= set(copy.log)
+        return lines | {f"{other.name} reads 21.5"} <= set(copy.log)
 
     world.wait("a turn of each copy", 120, lambda: has_seen_all(*copies) and has_seen_all(*reversed(copies)))
 
-    duplicate = Program(world, "duplicate", *shell, f"exec {run}")
+    duplicate = Program(world, "duplicate", *shell, f"exec {run} one {world.url}")
     duplicate.may_end = True
-    check(duplicate.wait(30) == 1 and "another node has my name" in duplicate.log, duplicate.log)
+    check(duplicate.wait(30) == 1 and duplicate.said("already uses the node name one"), duplicate.log)
 
     stopped = now()
     copies[1].terminate()
