@@ -7,7 +7,6 @@ import signal
 import subprocess
 import time
 
-import manual
 from bridge import start_site
 from case_station import TOPIC, await_report, await_verdict, reports
 from cases import case
@@ -54,12 +53,24 @@ def quiet_station_packets(world: World) -> None:
     check(not world.events(("link-down", "beacons-lost", "tag")), station.log)
 
 
+QUIET_CHECK = """\
+group field: a quiet station; it receives no beacons, and never takes the turn
+  it reports every 110 s, in place of MQTT's ping
+  idle traffic: about 5.4 MB a month, with TCP and IP headers and without TLS
+  a crash is noticed at once
+  a loss of power or signal is noticed within 180 s
+  a hang of actord is noticed within 242 s, and one of your program only by a health check
+  a death during the broker's outage is noticed within 362 s of the broker's return
+  the leave follows after the agents' leave-after, by default 30 s
+"""
+
+
 @case(seconds=1)
 def quiet_station_check(world: World) -> None:
-    """--check prints what the manual shows, and warns of a NAT. A member has no report-every."""
+    """--check prints the times of doc/how-it-works.md, and warns of a NAT. A member has no report-every."""
     options = ("--check", "-t", "mqtt://127.0.0.1:1", "-g", "field", "-n", "pump1")
     done = world.run(*options, *QUIET)
-    check(done.stdout.startswith(manual.block("fleet-check")), done)
+    check(done.stdout.startswith(QUIET_CHECK), done)
     done = world.run(*options, *QUIET, "--report-every", "1200")
     check(all(text in done.stdout for text in ("3.6 MB", "within 180 s", "within 2640 s")), done)
     check("NAT" in world.run(*options, *QUIET, "--keepalive", "600").stdout, "no warning of a NAT")
