@@ -154,7 +154,7 @@ def page_of_serf(world: World) -> None:
         await_output(host, f"serf members -rpc-addr={rpc}", "host1")
         host.run(f"serf event -rpc-addr={rpc} deploy")
     first, second, bystander = hosts
-    subscriber = first.start(manual.block("serf-subscribe"))
+    subscriber = first.start(manual.block("beacons-subscribe"))
     for host in (first, second):
         host.run(manual.block("serf-agent"))
         agents.append(host.start_actord())

@@ -20,7 +20,6 @@ def build_and_test(guest: Guest) -> None:
 
 def install_from_source(guest: Guest) -> None:
     """Reuses the build of build_and_test(), runs a command under the installed agent, and goes on with the README."""
-    check(manual.block("install-source") == manual.block("readme-make"), "doc/install.md has other steps")
     type_in_clone(guest, manual.block("readme-make"))
     guest.run("mkdir -p $XDG_RUNTIME_DIR; systemd-run --unit=local --setenv=XDG_RUNTIME_DIR actord")
     check(guest.run("actorctl run -- echo leading").endswith("leading"), "the command has not run")

@@ -14,8 +14,16 @@
     MyCounter().inc(sync=True)
 
 All members run the replicated methods in the same order, so these methods must not use a clock, randomness or I/O.
-doc/migrating.md lists the main differences from PySyncObj. These are the others:
+doc/migrating.md describes the storage and the limits. The behaviour differs from PySyncObj's as follows:
 
+- A call is resent after a leader change and applied once, so callbacks never get DISCARDED, NOT_LEADER or
+  LEADER_CHANGED.
+- An exception in a replicated method fails only that call, with REQUEST_DENIED. If a replicated method calls another
+  replicated method, that method runs at once.
+- Calls are applied in another thread, even with autoTick=False. Their callbacks must not wait for the group.
+- waitReady() waits 10 s by default, and tryAcquire() waits for its result.
+- Locks with the same name are the same lock, even in different lock managers.
+- A lock manager's autoUnlockTime must be between 1 s and 1 h. You may also pass it as timeout.
 - The election timeout is the larger of raftMinTimeout and half of raftMaxTimeout. The node waits for a custom
   serializer.
 - Beyond commandsQueueSize, a callback gets QUEUE_FULL, and a call without one raises SyncObjException.
