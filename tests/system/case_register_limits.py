@@ -86,6 +86,7 @@ def wills_outlast_a_frozen_agent(world):
         return PASS
 
     relay.policy = freeze_at_heartbeat
+    report(topic.tap, "b", **{"actord-probe": 1})  # the publisher answers another agent's probe
     frozen = world.wait("a heartbeat", 5, lambda: agent.freezes)[0]
     report(topic.tap, "y", **{"for": 3600})
     wait_until(frozen + 10)

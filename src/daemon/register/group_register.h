@@ -134,10 +134,14 @@ bool mute_driver_keeps(const struct group_register *self, const char *name);
 void hearing_open(struct group_register *self, bool *has_memory); // after both drivers
 void hearing_update(struct group_register *self);
 
+// Implements `is_group_unsettled` of struct station_publisher.
+bool hearing_is_unsettled(const struct group_register *self);
+
 // --- station_driver.c ---
 
 bool station_driver_open(struct group_register *self); // false: out of memory
 void station_driver_event(struct group_register *self, const struct actor_client_event *event);
+void station_driver_check(struct group_register *self, const struct actor_event *event);
 void station_driver_forget(struct group_register *self, struct register_entry *entry);
 int64_t station_driver_run(struct group_register *self); // returns when to call it again
 

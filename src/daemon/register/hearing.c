@@ -9,7 +9,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { RECORD_FORMAT = 1, UNSEEN_AFTER_S = 300, CATCH_UP_GAPS = 4, LATE_BEACON_GAPS = 4 };
+enum { RECORD_FORMAT = 1, UNSEEN_AFTER_S = 300, CATCH_UP_GAPS = 4 };
+
+// The gaps that may pass without any packet, beyond a cycle.
+enum {
+    OVERDUE_BEACON_GAPS = 1, // before a rest ends, which costs only a probe
+    LATE_BEACON_GAPS = 4,    // before this agent's lists are unconfirmed
+};
 
 static bool is_stall(const struct agent_group *group, int64_t pause_ns)
 {
@@ -102,14 +108,14 @@ static void note_sender(void *has_sender, const struct actor_other *other)
 
 // A server that hangs keeps the link up until the keepalive ends, which can take minutes. While any
 // member is ready, each slot brings a beacon, or the acknowledgement of this agent's own.
-static bool is_server_silent(const struct agent_group *group)
+static bool is_server_silent(const struct agent_group *group, int late_gaps)
 {
     int64_t newest_ns = actor_link_proven(group->agent->link);
     if (newest_ns == 0 || group->settings->is_strict) {
         return false;
     }
     actor_link_transports(group->agent->link, note_reception, &newest_ns);
-    int64_t slot_ns = group->state.cycle_ns + LATE_BEACON_GAPS * group->state.gap_ns;
+    int64_t slot_ns = group->state.cycle_ns + late_gaps * group->state.gap_ns;
     if (clock_boottime_ns() - MAX(newest_ns, group->names->hearing.began_ns) < slot_ns) {
         return false;
     }
@@ -121,6 +127,15 @@ static bool is_server_silent(const struct agent_group *group)
     return has_sender;
 }
 
+// Rule R24: a reset of the broker's host closes no connection, so only a probe reveals it.
+bool hearing_is_unsettled(const struct group_register *self)
+{
+    if (!register_is_caught_up(self->group) || awaits_publisher(self)) {
+        return true;
+    }
+    return is_server_silent(self->group, OVERDUE_BEACON_GAPS);
+}
+
 json_t *register_unconfirmed_json(const struct agent_group *group)
 {
     if (register_doubt(group) != NULL) {
@@ -129,7 +144,7 @@ json_t *register_unconfirmed_json(const struct agent_group *group)
     if (!register_is_caught_up(group) || awaits_publisher(group->names)) {
         return json_string("this agent is catching up after its start or an interruption");
     }
-    if (is_server_silent(group)) {
+    if (is_server_silent(group, LATE_BEACON_GAPS)) {
         return json_string("this agent has received nothing for more than a cycle, although its "
                            "link is still up");
     }

@@ -147,6 +147,9 @@ static void take_event(struct agent_group *group, const struct actor_event *even
     } else {
         member_driver_event(self, event);
         wake_by(self, mute_driver_event(self, event));
+        if (self->has_stations) {
+            station_driver_check(self, event);
+        }
     }
     wake_by(self, self->has_left ? 0 : self->members_ns);
 }

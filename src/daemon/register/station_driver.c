@@ -101,6 +101,19 @@ static bool parse_levels(const char *levels, char name[REGISTER_NAME_BYTES])
     return len > 0 && register_parse_name(dotted, len, name);
 }
 
+static void on_probe(struct group_register *self, const char *sender, int64_t sent_ns)
+{
+    if (strcmp(sender, self->stations.self) != 0) {
+        station_publisher_answer(&self->stations);
+        return;
+    }
+    station_publisher_echo(&self->stations, sent_ns);
+    // The verdict says that messages to the other agents do not return, until one does.
+    if (self->echoed_ns < self->stations.connected_ns) {
+        station_publisher_answer(&self->stations);
+    }
+}
+
 // Returns NULL, or what is wrong with the message.
 static const char *on_report(struct group_register *self, const char *level,
                              const struct actor_client_event *event)
@@ -126,9 +139,7 @@ static const char *on_report(struct group_register *self, const char *level,
         report.message.source = self->reports_source;
         return station_input_receive(self, name, &report.message, report.details);
     }
-    if (strcmp(name, self->stations.self) == 0) {
-        station_publisher_echo(&self->stations, report.probe_ns);
-    }
+    on_probe(self, name, report.probe_ns);
     return NULL;
 }
 
@@ -273,10 +284,20 @@ void station_driver_forget(struct group_register *self, struct register_entry *e
     station_publisher_forget(&self->stations, entry);
 }
 
+// Rule R24: the member may have been the publisher, and only the publisher writes its state topic.
+void station_driver_check(struct group_register *self, const struct actor_event *event)
+{
+    if (event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE) {
+        station_publisher_check(&self->stations);
+        register_wake_by(self, 0);
+    }
+}
+
 int64_t station_driver_run(struct group_register *self)
 {
     update_facts(self);
     self->stations.is_behind = actor_client_is_behind(self->client);
+    self->stations.is_group_unsettled = hearing_is_unsettled(self);
     const int64_t filters_ns =
         subscriptions_run(&self->subscriptions, self->client, self->station_register.now.ns);
     station_publisher_run(&self->stations);

@@ -72,12 +72,15 @@ static void add_stuck(const struct group_register *self, int64_t now_ns, struct 
     }
 }
 
-// Only the publisher sends regularly, so the agents that differ from it have the cause.
+// Only the publisher sends regularly, so the agents that differ from it have the cause. Its last
+// message counts throughout a rest.
 static void add_difference(const struct group_register *self, int64_t now_ns, struct causes *causes)
 {
     bool is_recent =
         now_ns - self->difference.heard_ns < REGISTER_STALL_GAPS * self->stations.gap_ns;
-    if (self->difference.setting != NULL && is_recent) {
+    bool is_publisher =
+        self->stations.follows && self->difference.heard_ns >= self->stations.followed_ns;
+    if (self->difference.setting != NULL && (is_recent || is_publisher)) {
         causes_add(causes, CAUSE_AGENTS_DIFFER, "the agent %s has another `%s`",
                    self->difference.node, self->difference.setting);
     }

@@ -3,7 +3,8 @@
 // pace, so that a broker which refuses one does not hold up the others (rules R12 to R14).
 //
 // pace.h explains open batches, `slowness` and `losses`, and register.h the kinds of pending work.
-// A heartbeat is a message without rows, which shows that the publisher is alive.
+// A heartbeat is a message without rows, which shows that the publisher is alive, or asks whether
+// it is.
 #include "station_parts.h"
 
 #include "base/util/time_units.h"
@@ -33,6 +34,7 @@ static int send_message(struct station_publisher *p, struct station_header heade
     int taken = p->ops->send(p->stations->names.context, &header, entries, count);
     p->number += taken >= 0;
     p->sent_ns = now_of(p);
+    p->is_asked = false;
     return taken;
 }
 

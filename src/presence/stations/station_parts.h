@@ -11,6 +11,17 @@ static inline int64_t now_of(const struct station_publisher *p)
     return p->stations->now.ns;
 }
 
+// --- station_publisher.c ---
+
+// Whether no probe has returned for REGISTER_STALL_GAPS, apart from a rest or a backlog.
+bool station_publisher_is_stalled(const struct station_publisher *p);
+
+// --- station_rest.c ---
+
+// Decides whether the next probe is postponed, and whether this agent rests until then.
+void station_rest_update(struct station_publisher *p);
+int64_t station_rest_deadline(const struct station_publisher *p);
+
 // --- station_rows.c ---
 
 // Changes the rows that differ from this agent's observations. One call takes a limited number, so
@@ -29,8 +40,8 @@ void station_rows_repeat(struct station_publisher *p, struct register_entry *ent
 // caught up.
 void station_recovery_begin(struct station_publisher *p);
 
-// Continues the verification and the hold. It needs no deadline, since the probes wake the agent
-// once in a gap.
+// Continues the verification and the hold. It needs no deadline, since the agent runs once in a
+// gap.
 void station_recovery_run(struct station_publisher *p);
 
 // --- station_outbox.c ---

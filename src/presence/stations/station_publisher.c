@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Who publishes the stations' events, and when this agent hears and has caught up (rules R1, R6,
-// R11 and R14). An echo is the return of this agent's own probe, and advances `names.heard_ns`. The
-// backlog is the received messages that wait to be read.
+// R11, R14, R22 and R23). An echo is the return of this agent's own probe, and advances
+// `names.heard_ns`. The backlog is the received messages that wait to be read.
 #include "station_parts.h"
 
 #include "base/util/time_units.h"
@@ -28,6 +28,10 @@ static void step_down(struct station_publisher *p)
 static bool may_take_over(const struct station_publisher *p)
 {
     if (p->publishes || !p->is_hearing || p->progress != STATIONS_CAUGHT_UP) {
+        return false;
+    }
+    // Rule R23: a publisher that was not asked need not send anything.
+    if (p->stations->names.heard_ns < p->rested_ns + TAKEOVER_GAPS * p->gap_ns) {
         return false;
     }
     return p->stations->names.heard_ns >= p->takeover_ns;
@@ -120,7 +124,8 @@ void station_publisher_connect(struct station_publisher *p, bool is_up)
     }
     p->is_connected = is_up;
     p->is_hearing = p->has_heard = false;
-    p->tracked_probe_ns = 0;
+    p->tracked_probe_ns = p->postponed_ns = 0;
+    p->rest = STATIONS_AWAKE;
     station_outbox_lose(p);
     step_down(p);
     if (is_up) {
@@ -138,7 +143,7 @@ static int64_t stall_ns(const struct station_publisher *p)
     return now_of(p) - MAX(p->stations->names.heard_ns, p->busy_ns);
 }
 
-static bool is_stalled(const struct station_publisher *p)
+bool station_publisher_is_stalled(const struct station_publisher *p)
 {
     return stall_ns(p) > REGISTER_STALL_GAPS * p->gap_ns;
 }
@@ -147,7 +152,7 @@ static bool is_stalled(const struct station_publisher *p)
 // if its answers wait in that backlog.
 static void note_backlog(struct station_publisher *p)
 {
-    if (p->is_behind && !is_stalled(p)) {
+    if (p->is_behind && !station_publisher_is_stalled(p)) {
         exclude_from_paces(p, now_of(p) - MAX(p->ran_ns, p->connected_ns));
         p->busy_ns = now_of(p);
     }
@@ -162,7 +167,7 @@ static bool shows_loss(const struct station_publisher *p, int64_t sent_ns)
     if (p->tracked_probe_ns == 0 || sent_ns <= p->tracked_probe_ns) {
         return false;
     }
-    return is_stalled(p) || p->busy_ns >= p->tracked_probe_ns;
+    return station_publisher_is_stalled(p) || p->busy_ns >= p->tracked_probe_ns;
 }
 
 void station_publisher_echo(struct station_publisher *p, int64_t sent_ns)
@@ -171,7 +176,7 @@ void station_publisher_echo(struct station_publisher *p, int64_t sent_ns)
     if (sent_ns < names->heard_ns || sent_ns > p->probed_ns) {
         return;
     }
-    const bool was_stalled = is_stalled(p);
+    const bool was_stalled = station_publisher_is_stalled(p);
     const bool has_missed = p->has_missed || shows_loss(p, sent_ns);
     // Rule R1: silence counts only while this agent can hear, and a will only if no later report
     // was lost. After a mere stall, reports that are newer than the probe may still be unread.
@@ -193,9 +198,21 @@ void station_publisher_echo(struct station_publisher *p, int64_t sent_ns)
     }
     p->is_hearing = p->has_heard = true;
     p->has_missed = false;
+    p->rest = STATIONS_AWAKE;
     names->heard_ns = sent_ns;
     station_register_expire(p->stations);
     advance(p);
+}
+
+void station_publisher_answer(struct station_publisher *p)
+{
+    p->is_asked = true;
+    p->other_probe_ns = now_of(p);
+}
+
+void station_publisher_check(struct station_publisher *p)
+{
+    p->is_check_pending = true;
 }
 
 // Returns whether a message of the header's sender was lost.
@@ -220,11 +237,22 @@ bool station_publisher_has_successor(const struct station_publisher *p)
     return p->follows && p->followed_ns >= p->successor_stable_ns;
 }
 
+// Whether this publisher stays, although the agent `other` publishes too.
+static bool prevails(const struct station_publisher *p, const char *other)
+{
+    // Rule R22: a stall may have passed unnoticed, in which the other agent has taken over.
+    if (p->rest != STATIONS_AWAKE) {
+        return false;
+    }
+    return strcmp(p->self, other) < 0 && !station_outbox_yields(p);
+}
+
 void station_publisher_receive(struct station_publisher *p, const struct station_header *header)
 {
     struct name_register *names = &p->stations->names;
     names->first_serial = MAX(names->first_serial, header->first_serial);
     p->is_request_pending |= note_number(p, header);
+    p->is_asked = true;
     if (header->asks) {
         share_all(p);
     }
@@ -238,13 +266,14 @@ void station_publisher_receive(struct station_publisher *p, const struct station
     }
     // Of two publishers, the lower name stays. Each may have missed rows of the other.
     if (p->publishes) {
-        if (strcmp(p->self, header->node) < 0 && !station_outbox_yields(p)) {
+        if (prevails(p, header->node)) {
             return;
         }
         p->is_request_pending = true;
         share_all(p);
     }
-    if (!p->follows || now_of(p) - p->followed_ns > TAKEOVER_GAPS * p->gap_ns) {
+    const int64_t silence_ns = now_of(p) - MAX(p->followed_ns, p->rested_ns);
+    if (!p->follows || silence_ns > TAKEOVER_GAPS * p->gap_ns) {
         p->successor_stable_ns = now_of(p) + PACE_STUCK_S * NS_PER_S;
     }
     step_down(p);
@@ -257,10 +286,19 @@ void station_publisher_receive(struct station_publisher *p, const struct station
 
 // --- The timer -----------------------------------------------------------------------------------
 
+// Unlike MIN(), this evaluates each argument once.
+static int64_t earlier(int64_t a_ns, int64_t b_ns)
+{
+    return MIN(a_ns, b_ns);
+}
+
 // A deadline counts only once a later probe has returned, so the publisher sends one at once.
 static int64_t probe_ns(const struct station_publisher *p)
 {
     int64_t at_ns = p->probed_ns + p->gap_ns;
+    if (p->postponed_ns != 0) {
+        return p->postponed_ns;
+    }
     if (!p->publishes || p->stations->names.heard_ns < p->probed_ns) {
         return at_ns;
     }
@@ -268,7 +306,51 @@ static int64_t probe_ns(const struct station_publisher *p)
     if (p->events.pace.slowness > 0 && p->stations->names.pending[PENDING_EVENT] > 0) {
         return at_ns;
     }
-    return MIN(at_ns, MAX(p->stations->earliest_ns, p->probed_ns + PACE_PAUSE_MS * NS_PER_MS));
+    // A report may have outdated either bound, and a name is overdue before its deadline.
+    const int64_t due_ns = MAX(p->stations->earliest_ns, p->stations->overdue.earliest_ns);
+    return MIN(at_ns, MAX(due_ns, p->probed_ns + PACE_PAUSE_MS * NS_PER_MS));
+}
+
+// Rule R23: whether the last probe has returned, but the publisher has not answered it.
+static bool lacks_answer(const struct station_publisher *p)
+{
+    if (!p->follows || !p->is_hearing) {
+        return false;
+    }
+    return p->stations->names.heard_ns >= p->probed_ns && p->followed_ns < p->probed_ns;
+}
+
+static void send_probe(struct station_publisher *p)
+{
+    // An ACL may hide the probes of one agent from the others.
+    if (lacks_answer(p)) {
+        station_outbox_heartbeat(p);
+    }
+
+    p->probed_ns = now_of(p);
+    p->postponed_ns = 0;
+    p->is_check_pending = false;
+    if (p->tracked_probe_ns == 0) {
+        p->tracked_probe_ns = now_of(p);
+    }
+    p->ops->probe(p->stations->names.context, now_of(p));
+}
+
+// Returns when the publisher next shows that it runs, which it does at most once in a gap.
+static int64_t heartbeat_ns(const struct station_publisher *p)
+{
+    if (!p->publishes) {
+        return REGISTER_NEVER;
+    }
+    if (p->is_asked) {
+        return p->sent_ns + p->gap_ns;
+    }
+    // The probes of other agents may be as late as this one's. A dead connection also ends sooner
+    // with a message that needs an acknowledgement (rule R12).
+    if (p->tracked_probe_ns != 0) {
+        return MAX(p->sent_ns, p->tracked_probe_ns) + p->gap_ns;
+    }
+    return REGISTER_NEVER;
 }
 
 // Returns when rows are next changed or sent.
@@ -279,6 +361,12 @@ static int64_t work_ns(const struct station_publisher *p)
         at_ns = MIN(at_ns, p->stations->review_ns);
     }
     return MAX(at_ns, p->pause_ns);
+}
+
+// Returns when the publisher next looks for names to forget.
+static int64_t cleaning_ns(const struct station_publisher *p)
+{
+    return p->publishes ? MAX(p->cleaned_ns, p->takeover_ns) + p->gap_ns : REGISTER_NEVER;
 }
 
 // Rule R9: forgets the names that have been offline for the time `forget`.
@@ -297,35 +385,15 @@ static void drop_old(struct station_publisher *p)
     }
 }
 
-void station_publisher_run(struct station_publisher *p)
+// Changes and sends the rows that are due.
+static void work(struct station_publisher *p)
 {
     const int64_t now_ns = now_of(p);
-    if (!p->is_connected) {
-        return;
-    }
-    note_backlog(p);
-    if (now_ns >= probe_ns(p)) {
-        p->probed_ns = now_ns;
-        if (p->tracked_probe_ns == 0) {
-            p->tracked_probe_ns = now_ns;
-        }
-        p->ops->probe(p->stations->names.context, now_ns);
-    }
-    if (p->is_acked) {
-        station_outbox_settle(p);
-    }
-    // An agent that does not receive the reports must not publish.
-    if (is_stalled(p)) {
-        p->is_hearing = false;
-        step_down(p);
-    }
-    if (!p->is_hearing) {
-        return;
-    }
     if (may_take_over(p)) {
         take_over(p);
     }
     station_recovery_run(p);
+
     if (now_ns >= work_ns(p)) {
         p->pause_ns = now_ns + PACE_PAUSE_MS * NS_PER_MS;
         // The rows, and so this agent's lists and hooks, do not wait for the broker.
@@ -336,11 +404,43 @@ void station_publisher_run(struct station_publisher *p)
             station_outbox_send(p);
         }
     }
-    if (p->publishes && now_ns >= p->sent_ns + p->gap_ns) {
-        station_outbox_heartbeat(p);
-    }
-    if (p->publishes && now_ns >= MAX(p->cleaned_ns, p->takeover_ns) + p->gap_ns) {
+    if (now_ns >= cleaning_ns(p)) {
         drop_old(p);
+    }
+}
+
+// Rule R22: another agent may have taken over during a rest, and its rows may be unread.
+static bool may_work(const struct station_publisher *p)
+{
+    return p->is_hearing && p->rest == STATIONS_AWAKE;
+}
+
+void station_publisher_run(struct station_publisher *p)
+{
+    const int64_t now_ns = now_of(p);
+    if (!p->is_connected) {
+        return;
+    }
+
+    note_backlog(p);
+    station_rest_update(p);
+    if (now_ns >= probe_ns(p)) {
+        send_probe(p);
+    }
+    if (p->is_acked) {
+        station_outbox_settle(p);
+    }
+
+    // An agent that does not receive the reports must not publish.
+    if (station_publisher_is_stalled(p)) {
+        p->is_hearing = false;
+        step_down(p);
+    }
+    if (may_work(p)) {
+        work(p);
+    }
+    if (now_ns >= heartbeat_ns(p)) {
+        station_outbox_heartbeat(p);
     }
 }
 
@@ -352,10 +452,11 @@ int64_t station_publisher_deadline(const struct station_publisher *p)
     if (may_take_over(p) || (p->is_acked && station_outbox_is_open(p))) {
         return now_of(p);
     }
-    int64_t at_ns = probe_ns(p);
-    if (p->is_hearing) {
-        const int64_t next_ns = work_ns(p);
-        at_ns = MIN(at_ns, next_ns);
+
+    int64_t at_ns = station_rest_deadline(p);
+    at_ns = earlier(at_ns, earlier(probe_ns(p), heartbeat_ns(p)));
+    if (may_work(p)) {
+        at_ns = earlier(at_ns, earlier(work_ns(p), cleaning_ns(p)));
     }
-    return p->publishes ? MIN(at_ns, p->sent_ns + p->gap_ns) : at_ns;
+    return at_ns;
 }

@@ -51,6 +51,13 @@ enum station_progress {
     STATIONS_CAUGHT_UP    // the agent may take over
 };
 
+// Rules R21 and R22.
+enum station_rest {
+    STATIONS_AWAKE,   // a probe has returned since the last rest
+    STATIONS_RESTING, // the agent omits its probes
+    STATIONS_ROUSED   // the rest has ended, and the agent waits for a probe
+};
+
 // Initialize with zeros, `stations`, `ops`, `self`, `is_new`, `is_restored` and a random `seed`.
 struct station_publisher {
     struct station_register *stations; // the caller owns it, and feeds it with reports
@@ -65,6 +72,8 @@ struct station_publisher {
     bool has_missed;        // messages were dropped since the last probe returned
     bool is_behind;         // received messages wait to be read
     bool is_reading_denied; // the broker has refused the subscription to the state topics
+    // The group's own link is down or silent, or the agent is catching up with something else.
+    bool is_group_unsettled;
 
     bool is_connected;
     int64_t connected_ns, lost_ns, probed_ns; // the last connection, disconnection and probe
@@ -75,6 +84,13 @@ struct station_publisher {
     bool is_hearing; // probes return, and have done so without a long pause
     enum station_progress progress;
     int64_t progress_ns; // when the last message of the step `progress` arrived
+
+    enum station_rest rest;
+    int64_t rested_ns;      // the last time at which this agent has rested
+    int64_t postponed_ns;   // the time of the next probe, if that is postponed; 0: it is not
+    int64_t other_probe_ns; // when another agent's last probe arrived
+    bool is_check_pending;  // the next probe must not be postponed
+    bool is_asked;          // another agent waits for a message of the publisher
 
     bool publishes; // this agent is the publisher
     // This agent follows another: it has heard that one as the publisher, and has neither taken
@@ -95,6 +111,7 @@ struct station_publisher {
 
     struct {
         bool is_running;
+        bool is_waiting; // a name's silence is being timed
         int64_t checked_ns;
         int64_t waited_ns; // how long the verification has run, without interruptions
         int64_t hold_ns;   // the time left until outdated states are corrected
@@ -123,6 +140,15 @@ void station_publisher_connect(struct station_publisher *publisher, bool is_up);
 
 // Notes that the probe of `sent_ns` has returned.
 void station_publisher_echo(struct station_publisher *publisher, int64_t sent_ns);
+
+// Rule R23: notes another agent's probe, which the publisher answers.
+void station_publisher_answer(struct station_publisher *publisher);
+
+// Rule R24: ends a rest, so that a probe shows whether this agent hears and the publisher runs.
+void station_publisher_check(struct station_publisher *publisher);
+
+// Rule R24: returns the time between the probes of a resting publisher.
+int64_t station_check_interval_ns(int64_t gap_ns);
 
 // Exchanges all rows again, because this agent may have missed those of others.
 void station_publisher_catch_up(struct station_publisher *publisher);

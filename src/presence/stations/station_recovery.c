@@ -32,6 +32,7 @@ void station_recovery_begin(struct station_publisher *p)
         p->recovery.hold_ns = state_topics_return_ns(p->stations->leave_after_ns);
     }
     p->recovery.checked_ns = now_of(p);
+    p->recovery.is_waiting = true;
     if (!is_needed) {
         return;
     }
@@ -95,7 +96,7 @@ void station_recovery_run(struct station_publisher *p)
     p->recovery.waited_ns += elapsed_ns;
     p->recovery.hold_ns -= elapsed_ns;
     p->recovery.checked_ns = now_of(p);
-    p->recovery.is_running = false;
+    p->recovery.is_running = p->recovery.is_waiting = false;
     FOR_ENTRIES (entry, &p->stations->names) {
         if (count < CHECKS_MAX && verify(p, entry)) {
             count++;
@@ -103,7 +104,11 @@ void station_recovery_run(struct station_publisher *p)
         if (p->recovery.hold_ns <= 0 && !entry->station.is_unverified) {
             state_topics_hold(&p->stations->names, entry, false);
         }
-        if (entry->is_state_held || entry->station.is_unverified || entry->station.may_lack_join) {
+        if (entry->is_state_held || entry->station.is_unverified) {
+            p->recovery.is_running = p->recovery.is_waiting = true;
+        }
+        // A device without regular reports may stay silent for good.
+        if (entry->station.may_lack_join) {
             p->recovery.is_running = true;
         }
     }

@@ -5,6 +5,7 @@
 #include "station_register.h"
 
 #include "base/util/time_units.h"
+#include "station_overdue.h"
 #include "station_sessions.h"
 
 #include <sys/param.h>
@@ -24,8 +25,7 @@ static int64_t silence_ns(uint32_t for_s)
     return (for_s != 0 ? for_s : STATION_FOR_DEFAULT_S) * NS_PER_S * 22 / 10;
 }
 
-// The longest delay between a station's connection attempts, as in station_retry_max_ns().
-static int64_t retry_ns(const struct observation *observed)
+int64_t station_reconnection_ns(const struct observation *observed)
 {
     uint32_t for_s = observed->for_s != 0 ? observed->for_s : STATION_FOR_DEFAULT_S;
     if (observed->state == NAME_ASLEEP) {
@@ -59,7 +59,8 @@ static int64_t unheard_sleep_ns(const struct station_register *s,
                                 const struct observation *observed)
 {
     const int64_t sleep_ns = observed->slept_s * NS_PER_S;
-    return s->now.ns + sleep_ns + MAX(retry_ns(observed), sleep_ns / REGISTER_SLACK_PARTS) +
+    return s->now.ns + sleep_ns +
+           MAX(station_reconnection_ns(observed), sleep_ns / REGISTER_SLACK_PARTS) +
            s->leave_after_ns;
 }
 
@@ -72,11 +73,16 @@ static int64_t old_will_ns(const struct station_register *s)
 // Returns the end of a grace period that begins now.
 static int64_t grace_ns(const struct station_register *s, const struct observation *observed)
 {
-    const int64_t connected_ns = s->now.ns + retry_ns(observed);
+    const int64_t connected_ns = s->now.ns + station_reconnection_ns(observed);
     if (observed->for_s == 0) {
         return MAX(connected_ns + s->leave_after_ns, old_will_ns(s));
     }
     return MAX(expiry_ns(s, observed, connected_ns), unheard_sleep_ns(s, observed));
+}
+
+int64_t station_earliest_waking_ns(const struct observation *observed, int64_t wait_ns)
+{
+    return observed->deadline_ns - wait_ns - observed->for_s * NS_PER_S / EARLY_PARTS;
 }
 
 // Rule R7: a sleeping station that cannot have woken yet has sent nothing that this agent could
@@ -87,8 +93,7 @@ static bool is_certainly_asleep(const struct station_register *s,
     if (!observation_has_due_time(observed)) {
         return false;
     }
-    const int64_t due_ns = observed->deadline_ns - s->leave_after_ns;
-    return s->now.ns < due_ns - observed->for_s * NS_PER_S / EARLY_PARTS;
+    return s->now.ns < station_earliest_waking_ns(observed, s->leave_after_ns);
 }
 
 static void grant_grace(struct station_register *s, struct register_entry *entry, int64_t outage_ns)
@@ -152,7 +157,7 @@ bool station_is_reporting(const struct register_entry *entry)
     return observed->is_present && name_is_joined(observed->state) && !has_will(observed);
 }
 
-static bool needs_event(const struct register_entry *entry)
+bool station_needs_event(const struct register_entry *entry)
 {
     const struct observation *observed = &entry->observed;
     const struct register_row *row = &entry->row;
@@ -199,7 +204,7 @@ int64_t station_change_ns(const struct name_register *names, const struct regist
     if (entry->observed.state == NAME_FORGOTTEN && entry->row.state != NAME_FORGOTTEN) {
         return 0;
     }
-    if (needs_event(entry)) {
+    if (station_needs_event(entry)) {
         return name_is_joined(entry->observed.state) ? entry->station.replay_ns : 0;
     }
     if (needs_update(entry)) {
@@ -214,6 +219,7 @@ void station_register_note(struct station_register *s, struct register_entry *en
     int64_t *slice_ns = &s->slices_ns[(entry - s->names.entries) % STATION_SLICES];
     *slice_ns = MIN(*slice_ns, entry->observed.deadline_ns);
     s->earliest_ns = MIN(s->earliest_ns, entry->observed.deadline_ns);
+    station_overdue_note(s, entry);
     if (change_ns != REGISTER_NEVER) {
         register_mark_pending(&s->names, entry, PENDING_REVIEW);
         s->review_ns = MIN(s->review_ns, change_ns);
@@ -618,7 +624,7 @@ struct register_entry *station_register_receive(struct station_register *s, cons
 // --- Rows ----------------------------------------------------------------------------------------
 
 // Whether the last report has run out, or nearly: agents receive it at slightly different times.
-static bool is_overdue(const struct station_register *s, const struct observation *observed)
+static bool has_run_out(const struct station_register *s, const struct observation *observed)
 {
     const int64_t slack_ns = observed->for_s * NS_PER_S / REGISTER_SLACK_PARTS;
     return s->now.ns + slack_ns >= observed->deadline_ns - s->leave_after_ns;
@@ -634,10 +640,10 @@ static bool outweighs_row(const struct station_register *s, const struct registe
     if (entry->row.state == NAME_FORGOTTEN && entry->row.is_event_pending && observed->for_s == 0) {
         return false;
     }
-    // The row's leave counts, unless a report contradicts it. An overdue report does not contradict
-    // a new leave, since it is the cause of that leave.
+    // The row's leave counts, unless a report contradicts it. A report that has run out does not
+    // contradict a new leave, since it is the cause of that leave.
     if (!name_is_joined(entry->row.state)) {
-        return station_is_reporting(entry) && (is_old || !is_overdue(s, observed));
+        return station_is_reporting(entry) && (is_old || !has_run_out(s, observed));
     }
     if (is_old) {
         return observed->is_present;

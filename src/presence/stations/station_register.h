@@ -25,6 +25,13 @@ struct station_message {
     bool keeps_timeout;  // without `for_s`, the name keeps the timeout that it has
 };
 
+// Lower bounds of a time that each name has: for all names, and for each slice. An entry's slice is
+// its position modulo STATION_SLICES, so a search reads only a part of the table.
+struct station_bounds {
+    int64_t earliest_ns;
+    int64_t slices_ns[STATION_SLICES];
+};
+
 // Initialize with zeros and `names`, and restore the stored rows.
 struct station_register {
     struct name_register names;
@@ -40,9 +47,8 @@ struct station_register {
     int64_t duplicate_ns; // the latest `duplicate_ns` of the entries
     int64_t resumed_ns;   // the end of the last interruption in which reports may have been lost
     int64_t swept_ns;     // when a full table was last searched for names without a row
-    // The earliest deadline of each slice. An entry's slice is its position modulo STATION_SLICES,
-    // so an expiry searches only a part of the table.
-    int64_t slices_ns[STATION_SLICES];
+    int64_t slices_ns[STATION_SLICES];     // no deadline in that slice is earlier
+    struct station_bounds overdue, waking; // for station_overdue.c
 };
 
 // Handles a report or a will. Returns the name's entry, or NULL if the message was ignored.
@@ -88,6 +94,15 @@ bool station_is_reporting(const struct register_entry *entry);
 
 // Rule R20: whether several devices use the name.
 bool station_is_duplicate(const struct register_entry *entry, int64_t now_ns);
+
+// Returns the longest delay between a station's connection attempts, as in station_retry_max_ns().
+int64_t station_reconnection_ns(const struct observation *observed);
+
+// Returns the earliest end of a sleep that has its due time. `wait_ns` is the name's `leave-after`.
+int64_t station_earliest_waking_ns(const struct observation *observed, int64_t wait_ns);
+
+// Whether the observation is a join or leave that the row lacks.
+bool station_needs_event(const struct register_entry *entry);
 
 // Returns when the row must change to say what this agent observes, or REGISTER_NEVER.
 int64_t station_change_ns(const struct name_register *names, const struct register_entry *entry);
