@@ -16,9 +16,12 @@
 
 // The last device is a clone of the first, with the same name. A script has no session.
 enum { AGENTS_MAX = 3, NAMES = 6, SCRIPT = 2, CLONE = NAMES, DEVICES = NAMES + 1 };
-enum { FAULTS = 24, QUEUE_MAX = 256, EVENTS_MAX = 1024, FOR_S = 11, SLEEP_S = 60 };
+enum { FAULTS = 24, QUEUE_MAX = 256, EVENTS_MAX = 1024, CHECK_S = 45 };
+enum { TAKEOVER_GAPS = 3 };
 #define GAP_NS (1500 * NS_PER_MS)
-#define RETRY_NS (12 * NS_PER_S)
+#define FOR_S (11 * trial.slowness)
+#define SLEEP_S (60 * trial.slowness)
+#define RETRY_NS (12 * NS_PER_S * trial.slowness)
 #define SETTLE_NS (SLEEP_S * NS_PER_S * 3)
 
 enum kind {
@@ -50,6 +53,8 @@ struct agent {
     bool is_cut;  // its connection carries nothing, and it has not noticed
     bool is_deaf; // it lacks the subscription to the reports
     int64_t connect_ns, acked_ns;
+    int64_t held_ns; // what is on its way to the agent arrives no earlier
+    int probes, messages;
     unsigned first, end;
     struct packet queue[QUEUE_MAX];
 };
@@ -66,8 +71,11 @@ static struct {
     enum kind kind;
     uint64_t seed, bits;
     int64_t now_ns, latency_ns, leave_after_ns;
+    uint32_t slowness; // 10: the devices have their default times; 1: they are that much quicker
     bool is_broker_up;
-    int fuse; // an agent is cut off at this message; 0: none is
+    bool is_broker_stalled; // it is not up, but all connections hold
+    bool hides_probes;      // an ACL lets each agent read only its own probes
+    int fuse;               // an agent is cut off at this message; 0: none is
     int agent_count, event_count;
     struct device devices[DEVICES];
     bool may_leave[NAMES], is_joined[NAMES];
@@ -110,7 +118,7 @@ static void broadcast(struct packet *packet)
         if (packet->type == ROWS ? packet->source == i : agent->is_deaf) {
             continue;
         }
-        if (packet->type == PROBE && packet->source != i) {
+        if (packet->type == PROBE && packet->source != i && trial.hides_probes) {
             continue;
         }
         agent->is_cut = agent->end - agent->first == QUEUE_MAX;
@@ -127,7 +135,11 @@ static bool transmits(struct agent *agent, bool is_news)
         trace(agent->publisher.self, "is cut off while it publishes", "");
         agent->is_cut = true;
     }
-    agent->acked_ns = agent->is_cut ? REGISTER_NEVER : trial.now_ns + trial.latency_ns;
+    agent->acked_ns = MAX(trial.now_ns + trial.latency_ns, agent->held_ns);
+    if (agent->is_cut) {
+        agent->acked_ns = REGISTER_NEVER;
+    }
+    agent->messages++;
     return !agent->is_cut;
 }
 
@@ -183,7 +195,8 @@ static bool write_state(void *agent, const struct register_entry *entry)
 
 static void probe(void *context, int64_t now_ns)
 {
-    const struct agent *agent = context;
+    struct agent *agent = context;
+    agent->probes++;
     if (!agent->is_cut) {
         broadcast(
             &(struct packet){.type = PROBE, .source = (int)(agent - agents), .sent_ns = now_ns});
@@ -210,7 +223,7 @@ static void disconnect_agent(struct agent *agent)
 {
     agent->first = agent->end = 0;
     agent->is_cut = agent->is_deaf = false;
-    agent->acked_ns = 0;
+    agent->acked_ns = agent->held_ns = 0;
     agent->connect_ns = trial.now_ns + draw(3 * GAP_NS);
     station_publisher_connect(updated(agent), false);
 }
@@ -251,7 +264,11 @@ static void read_packet(struct agent *agent)
         station_register_receive(publisher->stations, names[packet->source], &packet->message);
         break;
     case PROBE:
-        station_publisher_echo(publisher, packet->sent_ns);
+        if (packet->source == agent - agents) {
+            station_publisher_echo(publisher, packet->sent_ns);
+        } else {
+            station_publisher_answer(publisher);
+        }
         break;
     case ROWS:
         station_publisher_receive(publisher, &packet->header);
@@ -268,8 +285,10 @@ static void read_packet(struct agent *agent)
 
 static int64_t arrival_ns(const struct agent *agent)
 {
-    return agent->first < agent->end ? agent->queue[agent->first % QUEUE_MAX].at_ns
-                                     : REGISTER_NEVER;
+    if (agent->first == agent->end) {
+        return REGISTER_NEVER;
+    }
+    return MAX(agent->queue[agent->first % QUEUE_MAX].at_ns, agent->held_ns);
 }
 
 static int64_t agent_due_ns(struct agent *agent)
@@ -326,7 +345,8 @@ static void step_device(int index)
     struct device *device = &trial.devices[index];
     if (!trial.is_broker_up) {
         device->phase = WAITING;
-        device->next_ns = trial.now_ns + 1 + draw(RETRY_NS);
+        // A device that has only just lost its connection is far from its longest delay.
+        device->next_ns = trial.now_ns + 1 + draw(RETRY_NS / (trial.is_broker_stalled ? 3 : 1));
         return;
     }
     if (device->phase != CONNECTED) {
@@ -380,6 +400,16 @@ static void kill_device(int index)
     trial.may_leave[index % NAMES] = true;
 }
 
+static void put_to_sleep(int index)
+{
+    struct device *device = &trial.devices[index];
+    trace(names[index % NAMES], "sleeps", "");
+    send_message(index, NAME_ASLEEP, device->session);
+    device->phase = SLEEPING;
+    device->next_ns = trial.now_ns + (SLEEP_S - 1) * NS_PER_S;
+    run_for(trial.latency_ns + 1);
+}
+
 static void disturb_device(int index)
 {
     struct device *device = &trial.devices[index];
@@ -396,13 +426,9 @@ static void disturb_device(int index)
         device->phase = WAITING;
         step_device(index);
     } else {
-        trace(names[name], "sleeps", "");
         // An announcement is made once, so it excuses nothing if no agent has kept it.
         trial.may_leave[name] |= trial.kind != STEADY || !is_heard_by_all(name) || name == 0;
-        send_message(index, NAME_ASLEEP, device->session);
-        device->phase = SLEEPING;
-        device->next_ns = trial.now_ns + (SLEEP_S - 1) * NS_PER_S;
-        run_for(trial.latency_ns + 1);
+        put_to_sleep(index);
     }
 }
 
@@ -464,6 +490,21 @@ static void restart_broker(void)
     trial.is_broker_up = true;
 }
 
+// The agents' messages wait, and those of the devices are lost.
+static void stall_broker(int64_t span_ns)
+{
+    trace("the broker", "stalls", "");
+    for (int i = 0; i < trial.agent_count; i++) {
+        agents[i].held_ns = trial.now_ns + span_ns;
+    }
+    trial.is_broker_up = false;
+    trial.is_broker_stalled = true;
+    run_for(span_ns);
+    trial.is_broker_up = true;
+    trial.is_broker_stalled = false;
+    trace("the broker", "goes on", "");
+}
+
 // --- Worlds --------------------------------------------------------------------------------------
 
 static void check_true(void)
@@ -493,10 +534,14 @@ static void open_world(enum kind kind, uint64_t seed)
     trial.now_ns = NS_PER_MINUTE;
     trial.latency_ns = 1 + draw(GAP_NS / 3);
     trial.leave_after_ns = draw(2) * 6 * NS_PER_S;
+    trial.slowness = seed % 2 == 0 ? 10 : 1;
     trial.is_broker_up = true;
     trial.agent_count = 1 + (int)draw(AGENTS_MAX);
     for (int i = 0; i < trial.agent_count; i++) {
         start_agent(&agents[i], false);
+    }
+    for (int i = 0; i < NAMES; i++) {
+        trial.devices[i].next_ns = trial.now_ns + draw(10 * NS_PER_S) + 3 * GAP_NS;
     }
     trial.devices[CLONE].next_ns = REGISTER_NEVER;
     run_for(20 * GAP_NS);
@@ -506,10 +551,12 @@ static void play(enum kind kind, uint64_t seed)
 {
     open_world(kind, seed);
     for (int i = 0; i < FAULTS; i++) {
-        int target = (int)draw(10);
+        int target = (int)draw(11);
         trial.fuse = kind != STEADY && draw(5) == 0 ? 1 + (int)draw(4) : 0;
         if (target == 0) {
             restart_broker();
+        } else if (target == 10) {
+            stall_broker((REGISTER_STALL_GAPS + 1) * GAP_NS + draw(20 * GAP_NS));
         } else if (target < 5 && kind != STEADY) {
             disturb_agent(&agents[draw(trial.agent_count)]);
         } else {
@@ -590,4 +637,217 @@ TEST(stored_event_is_corrected_after_its_agent_was_alone)
     repair_agent(stale);
     run_for(SETTLE_NS);
     check_true();
+}
+
+// --- Resting agents ------------------------------------------------------------------------------
+
+enum { QUIET_WORLDS = 60, PUMP = 1 };
+
+// Opens a world of slow devices at a random point of a quiet time. Returns the publisher.
+static struct agent *open_quiet_world(int number)
+{
+    open_world(STEADY, 2 * (uint64_t)number);
+    run_for(NS_PER_MINUTE + draw(FOR_S * NS_PER_S));
+    struct agent *publisher = agents;
+    for (int i = 0; i < trial.agent_count; i++) {
+        agents[i].probes = agents[i].messages = 0;
+        if (agents[i].publisher.publishes) {
+            publisher = &agents[i];
+        }
+    }
+    return publisher;
+}
+
+static void run_until(int64_t at_ns)
+{
+    run_for(at_ns - trial.now_ns);
+}
+
+// The longest delay of an event: the report, an earlier probe, the probe, the row and the pauses.
+static int64_t publishing_ns(void)
+{
+    return 4 * trial.latency_ns + 100 * NS_PER_MS;
+}
+
+static void require_event_by(int name, bool is_join, int64_t at_ns)
+{
+    run_until(at_ns);
+    require(trial.is_joined[name] == is_join, "has its event too late", name);
+}
+
+CASE("R21: traffic");
+
+TEST(quiet_agents_only_check)
+{
+    enum { CHECKS = 20 };
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        const struct agent *publisher = open_quiet_world(number);
+        run_for(CHECK_S * NS_PER_S * CHECKS);
+        for (int i = 0; i < trial.agent_count; i++) {
+            const bool publishes = &agents[i] == publisher;
+            const int checks = publishes ? CHECKS : CHECKS / 2;
+            const int answers = publishes ? (trial.agent_count - 1) * (CHECKS / 2 + 1) : 0;
+            require(abs(agents[i].probes - checks) <= 1, "has other probes than checks", i);
+            require(agents[i].messages <= answers, "sends more than answers", i);
+        }
+    }
+}
+
+CASE("R25: traffic");
+
+// Only the publisher probes in the last quarter of a sleep, and in every second gap.
+TEST(sleeper_costs_few_probes)
+{
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        const struct agent *publisher = open_quiet_world(number);
+        const int checks = (int)SLEEP_S / CHECK_S + 6;
+        const int waking_probes = (int)(SLEEP_S * NS_PER_S / 4 / (2 * GAP_NS));
+        put_to_sleep(PUMP);
+        run_until(trial.devices[PUMP].next_ns);
+        for (int i = 0; i < trial.agent_count; i++) {
+            const int limit = checks + (&agents[i] == publisher ? waking_probes : 0);
+            require(agents[i].probes <= limit, "probes too often for a sleeper", i);
+        }
+    }
+}
+
+CASE("R21: deaths");
+
+// Also if the publisher has lost power long before, which the others have had no reason to notice.
+TEST(leave_is_on_time, .loops = 3)
+{
+    enum { CRASH, HANG, DEATH_IN_SLEEP };
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        struct agent *publisher = open_quiet_world(number);
+        struct device *device = &trial.devices[PUMP];
+        int64_t due_ns = device->next_ns + FOR_S * NS_PER_S * 12 / 10;
+        if (_i == DEATH_IN_SLEEP) {
+            due_ns = trial.now_ns + SLEEP_S * NS_PER_S;
+            put_to_sleep(PUMP);
+        }
+        device->next_ns = REGISTER_NEVER;
+        trial.may_leave[PUMP] = true;
+
+        int64_t late_ns = publishing_ns();
+        const bool is_replaced = trial.agent_count > 1 && draw(2) == 0;
+        if (_i == CRASH) {
+            due_ns = trial.now_ns;
+            send_message(PUMP, NAME_OFFLINE, device->session);
+        } else {
+            run_until(due_ns - 8 * GAP_NS - draw(CHECK_S * NS_PER_S));
+        }
+        publisher->is_running = !is_replaced;
+        if (_i == CRASH && is_replaced) {
+            late_ns += MAX((TAKEOVER_GAPS + 1) * GAP_NS - trial.leave_after_ns, 0) + GAP_NS;
+        }
+        require_event_by(PUMP, false, due_ns + trial.leave_after_ns + late_ns);
+    }
+}
+
+CASE("R21: stalls");
+
+static void stall_around(int64_t at_ns)
+{
+    const int64_t span_ns = (REGISTER_STALL_GAPS + 1) * GAP_NS;
+    run_until(at_ns - draw(span_ns));
+    stall_broker(span_ns);
+}
+
+// The script tries only once, and the referee allows no leave.
+TEST(two_reports_in_stalls_give_no_leave)
+{
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        open_quiet_world(number);
+        step_device(SCRIPT);
+        const int64_t reported_ns = trial.now_ns;
+        trial.devices[SCRIPT].next_ns = reported_ns + 3 * NS_PER_S * FOR_S;
+        stall_around(reported_ns + NS_PER_S * FOR_S);
+        stall_around(reported_ns + 2 * NS_PER_S * FOR_S);
+        run_for(SETTLE_NS);
+        check_true();
+    }
+}
+
+CASE("R25: stalls");
+
+// The device sleeps again without a report. The publisher may have lost power before.
+TEST(waking_in_a_stall_gives_no_leave)
+{
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        struct agent *publisher = open_quiet_world(number);
+        const int64_t sleep_ns = SLEEP_S * NS_PER_S;
+        const int64_t woke_ns = trial.now_ns + sleep_ns - GAP_NS - draw(sleep_ns / 4 - 2 * GAP_NS);
+        put_to_sleep(PUMP);
+        trial.devices[PUMP].next_ns = woke_ns + sleep_ns;
+        run_until(woke_ns - 5 * GAP_NS - draw(20 * GAP_NS));
+        publisher->is_running = trial.agent_count == 1 || draw(2) == 0;
+        stall_around(woke_ns);
+        run_for(SETTLE_NS);
+    }
+}
+
+CASE("R22: after a rest");
+
+// Nothing reaches the resting publisher for a while, so another agent publishes a join. The first
+// then reads the report, and must not publish the join again.
+TEST(rested_publisher_repeats_no_event_of_its_successor)
+{
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        struct agent *publisher = open_quiet_world(number);
+        if (trial.agent_count == 1) {
+            continue;
+        }
+        kill_device(PUMP);
+        run_for(SETTLE_NS);
+        publisher->held_ns = trial.now_ns + 8 * GAP_NS;
+        step_device(PUMP);
+        run_for(SETTLE_NS);
+        check_true();
+    }
+}
+
+CASE("R23: questions");
+
+TEST(first_join_after_the_publishers_end_takes_a_few_gaps)
+{
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        struct agent *publisher = open_quiet_world(number);
+        if (trial.agent_count == 1) {
+            continue;
+        }
+        kill_device(PUMP);
+        run_for(SETTLE_NS);
+        publisher->is_running = false;
+        run_for(draw(2 * CHECK_S * NS_PER_S));
+        step_device(PUMP);
+        require_event_by(PUMP, true, trial.now_ns + (TAKEOVER_GAPS + 2) * GAP_NS + publishing_ns());
+    }
+}
+
+// The second run has an ACL under which no probe reaches another agent.
+TEST(quiet_publisher_is_not_replaced, .loops = 2)
+{
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        const struct agent *publisher = open_quiet_world(number);
+        const int64_t took_over_ns = publisher->publisher.takeover_ns;
+        trial.hides_probes = _i == 1;
+        run_for(10 * CHECK_S * NS_PER_S);
+        require(publisher->publisher.takeover_ns == took_over_ns, "was replaced as the publisher",
+                (int)(publisher - agents));
+    }
+}
+
+CASE("R24: checks");
+
+TEST(quiet_agent_notices_that_it_is_deaf)
+{
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        open_quiet_world(number);
+        const int deaf = (int)draw(trial.agent_count);
+        agents[deaf].is_deaf = true;
+        // The simulation runs an agent only at its probes, and so up to a gap after the stall.
+        run_for(CHECK_S * NS_PER_S + (REGISTER_STALL_GAPS + 1) * GAP_NS + NS_PER_MS);
+        require(!agents[deaf].publisher.is_hearing, "takes itself for hearing", deaf);
+        run_for(SETTLE_NS);
+    }
 }

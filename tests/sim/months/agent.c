@@ -186,10 +186,11 @@ static bool write_state(void *agent, const struct register_entry *entry)
     return true;
 }
 
-static void probe(void *agent, int64_t now_ns)
+static void probe(void *context, int64_t now_ns)
 {
+    const struct agent *agent = context;
     if (site.is_up) {
-        agent_enqueue(agent, &(struct packet){PROBE, .sent_ns = now_ns});
+        broker_broadcast((struct packet){PROBE, agent->name, .sent_ns = now_ns}, NULL);
     }
 }
 
@@ -428,7 +429,11 @@ static void on_packet(struct agent *agent, const struct packet *packet)
         station_register_receive(stations->stations, name, &packet->message);
         break;
     case PROBE:
-        station_publisher_echo(stations, packet->sent_ns);
+        if (packet->name == agent->name) {
+            station_publisher_echo(stations, packet->sent_ns);
+        } else {
+            station_publisher_answer(stations);
+        }
         break;
     case HEADER:
         agent->header = packet->header;
@@ -449,9 +454,11 @@ static void on_packet(struct agent *agent, const struct packet *packet)
                                                   .message = packet->notice, .len = packet->len});
         break;
     case JOIN:
+        station_publisher_check(stations);
         step_members(agent, (struct member_input){MEMBER_INPUT_JOIN, name, .reason = NAME_NEW});
         break;
     case LEAVE:
+        station_publisher_check(stations);
         step_members(agent,
                      (struct member_input){MEMBER_INPUT_LEAVE, name, .reason = packet->reason});
         break;
@@ -525,6 +532,16 @@ static bool are_members_idle(const struct member_register *members)
     return !member_register_has_unpublished(members);
 }
 
+// Time is skipped only once the agent rests, if it can, so that the next fault meets it resting.
+static bool may_yet_rest(const struct agent *agent)
+{
+    const struct station_register *names = &agent->station_register;
+    if (agent->stations.postponed_ns != 0) {
+        return false;
+    }
+    return names->overdue.earliest_ns > site.now_ns;
+}
+
 bool agent_is_idle(const struct agent *agent)
 {
     const struct station_publisher *stations = &agent->stations;
@@ -534,6 +551,9 @@ bool agent_is_idle(const struct agent *agent)
     }
     if (stations->progress != STATIONS_CAUGHT_UP || stations->is_request_pending ||
         site.policy[ROWS] != ACCEPT) {
+        return false;
+    }
+    if (may_yet_rest(agent)) {
         return false;
     }
     FOR_ENTRIES (entry, &stations->stations->names) {
@@ -566,6 +586,12 @@ void agent_skip(struct agent *agent, int64_t span_ns)
     agent->stations.probed_ns += span_ns;
     agent->stations.followed_ns += span_ns;
     agent->stations.sent_ns += span_ns;
+    agent->stations.ran_ns += span_ns;
+    agent->stations.rested_ns += span_ns;
+    agent->stations.other_probe_ns += span_ns;
+    if (agent->stations.postponed_ns != 0) {
+        agent->stations.postponed_ns += span_ns;
+    }
     agent->stations.takeover_ns += agent->stations.publishes ? 0 : span_ns;
     agent->members.stepped_ns += span_ns;
 }

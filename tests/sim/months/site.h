@@ -133,7 +133,7 @@ bool agent_complains(struct agent *agent);
 int64_t agent_due_ns(struct agent *agent);
 void agent_step(struct agent *agent);
 
-// Whether the agent only probes, and sends or receives heartbeats. agent_skip() stands for that.
+// Whether the agent only rests, or probes for an overdue name. agent_skip() stands for that.
 bool agent_is_idle(const struct agent *agent);
 void agent_skip(struct agent *agent, int64_t span_ns);
 
