@@ -5,7 +5,7 @@
 #include "member_parts.h"
 
 enum {
-    // A Python node on the ring sends before an outsider, which then enters only by chance.
+    // A Python node on the ring sends before an outsider, which then rarely enters.
     PYTHON_WAIT_CYCLES = 120,
     // An agent must enter a full ring before it can take its turn twice.
     FULL_RING_WAIT_ROUNDS = 3,
