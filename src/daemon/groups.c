@@ -3,6 +3,7 @@
 #include "groups.h"
 
 #include "asyncactor/presence.h"
+#include "base/format/wait_field.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/maintenance.h"
 #include "daemon/base/log.h"
@@ -13,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 static void dispatch_event(struct agent_group *group, const struct actor_event *event)
 {
@@ -187,7 +189,7 @@ enum status groups_join(struct agent *agent, const struct group_settings *settin
 }
 
 // A host has one presence record for all groups, and a longer time would hide its death in some.
-void groups_state_away(const struct agent *agent)
+static void state_away(const struct agent *agent)
 {
     const struct settings *settings = agent->settings;
     int64_t away_ns = 0;
@@ -197,6 +199,27 @@ void groups_state_away(const struct agent *agent)
         }
     }
     link_set_away(agent->link, away_ns);
+}
+
+// An agent without the setting announces 0, so that no observer's value delays its leave.
+static void state_leave_after(const struct agent *agent)
+{
+    const struct settings *settings = agent->settings;
+    struct group_wait waits[GROUPS_MAX];
+    for (int i = 0; i < settings->group_count; i++) {
+        const struct group_settings *group = &settings->groups[i];
+        waits[i] = (struct group_wait){group->name, MAX(group->leave_after_ns, 0) / NS_PER_MS};
+    }
+
+    char *json = wait_field_write(waits, settings->group_count);
+    link_set_wait(agent->link, json);
+    free(json);
+}
+
+void groups_state_absences(const struct agent *agent)
+{
+    state_away(agent);
+    state_leave_after(agent);
 }
 
 void groups_announce_leave(struct agent_group *group)

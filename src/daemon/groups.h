@@ -10,8 +10,8 @@
 enum status groups_join(struct agent *agent, const struct group_settings *settings,
                         struct diagnostics *errors);
 
-// Puts the setting `away` into this node's presence record (rule T1).
-void groups_state_away(const struct agent *agent);
+// Puts the settings `away` and `leave-after` into this node's announcement (rules T1 and R3).
+void groups_state_absences(const struct agent *agent);
 
 // Tells the other members and the modules that this node is about to leave. The modules still
 // receive the group's events until it has left.

@@ -295,7 +295,7 @@ static void switch_settings(struct reload *reload)
     agent->settings = reload->current = reload->next;
     reload->next = NULL;
     actor_link_set_tags(agent->link, agent->settings->link);
-    groups_state_away(agent);
+    groups_state_absences(agent);
     actor_link_set_log_level(agent->link, agent->settings->log_level);
     actor_link_set_log_level(events_link_of(agent->events_link, agent), agent->settings->log_level);
     for (struct agent_group *group = agent_next_group_or_drained(agent, NULL); group != NULL;

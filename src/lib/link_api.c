@@ -7,6 +7,7 @@
 #include "transports/plain.h"
 
 #include <errno.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -48,6 +49,19 @@ void link_set_away(struct actor_link *link, int64_t away_ns)
     LINK_LOCK_SCOPE(link);
     link->peers.away_s = (away_ns + NS_PER_S - 1) / NS_PER_S;
     if (link_is_open(link)) {
+        announce_soon(link);
+    }
+}
+
+void link_set_wait(struct actor_link *link, const char *json)
+{
+    if (link == NULL) {
+        return;
+    }
+    LINK_LOCK_SCOPE(link);
+    if (link_is_open(link)) {
+        json_decref(link->peers.wait);
+        link->peers.wait = json_loads(json, JSON_DECODE_ANY, NULL);
         announce_soon(link);
     }
 }

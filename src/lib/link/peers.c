@@ -106,13 +106,13 @@ int peers_announce(struct peers *peers, uint64_t incarnation, struct peers_group
     char ip[INET6_ADDRSTRLEN];
     const char *uuid = peers->config->uuid[0] != '\0' ? peers->config->uuid : NULL;
     json_t *about = json_pack(
-        "{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o, s:o, s:s}",
+        "{s:I, s:o, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:O*, s:o, s:o, s:s}",
         "incarnation", (json_int_t)incarnation, "groups", groups.names, "ip",
         find_local_address(peers, ip), "uuid", uuid, "agent",
         peers->config->is_agent ? json_true() : NULL, "keepalive", own_keepalive(peers->config),
         "leases", groups.leases, "turns", groups.turns, "spare", groups.spare, "retry",
-        own_retry(peers->config), "away", own_away(peers), "tags", tags_of(peers->config),
-        "addresses", local_address_list(), "version", PACKAGE_VERSION);
+        own_retry(peers->config), "away", own_away(peers), "wait", peers->wait, "tags",
+        tags_of(peers->config), "addresses", local_address_list(), "version", PACKAGE_VERSION);
     char *text = about != NULL ? json_dumps(about, JSON_COMPACT) : NULL;
     json_decref(about);
     bool same = text != NULL && peers->announced != NULL && strcmp(text, peers->announced) == 0;
@@ -151,6 +151,9 @@ char *peers_fit_announcement(const struct peers *peers, size_t max, int *labels_
     *labels_cut = config->tag_count - labels;
     if (json_dumpb(about, NULL, 0, JSON_COMPACT) > max) {
         json_object_del(about, "tags");
+    }
+    if (json_dumpb(about, NULL, 0, JSON_COMPACT) > max) {
+        json_object_del(about, "wait");
     }
 
     char *text = json_dumps(about, JSON_COMPACT);
@@ -438,7 +441,7 @@ static bool is_confirmed(const struct peers *peers, const json_t *old, const jso
 // Whether the metadata has changed, apart from the incarnation and the groups.
 static bool differs(const json_t *known, const json_t *new)
 {
-    static const char *const keys[] = {"ip", "uuid", "tags", "addresses", "retry", "away"};
+    static const char *const keys[] = {"ip", "uuid", "tags", "addresses", "retry", "away", "wait"};
     json_t *old = about_of(known);
     bool differs = old == NULL;
     for (size_t i = 0; i < sizeof keys / sizeof *keys && !differs; i++) {
@@ -901,5 +904,6 @@ void peers_close(struct peers *peers)
     json_decref(peers->known);
     json_decref(peers->sealed);
     json_decref(peers->asked);
+    json_decref(peers->wait);
     free(peers->announced);
 }

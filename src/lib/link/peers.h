@@ -62,6 +62,7 @@ struct peers {
     uint64_t serial;      // counts the changes of `announced`
     uint64_t downs;       // how often the link has gone down
     int64_t away_s;       // the absence that this node will announce when it stops; 0: none
+    struct json_t *wait;  // the announcement's field of that name (wait_field.h), or NULL
     uv_timer_t timer;
     char *announced; // this node's last announcement
     struct local_address_watcher addresses;

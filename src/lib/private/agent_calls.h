@@ -28,6 +28,9 @@ void group_seek_python(struct actor *actor, bool seeks);
 // States in the presence record which absence this node will announce when it stops; 0: none.
 void link_set_away(struct actor_link *link, int64_t away_ns);
 
+// Sets the announcement's field `wait` to a text of wait_field_write(), or removes it for NULL.
+void link_set_wait(struct actor_link *link, const char *json);
+
 // Whether the transport has reported the node's presence record on this connection, and still holds
 // it. The record may be that of a dead node, and is not authenticated.
 bool link_has_record(struct actor_link *link, const char *node);
