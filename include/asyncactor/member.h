@@ -40,7 +40,8 @@ struct actor_callbacks {
     bool station;
     // The group's cycle in seconds, which a station must be given unless it is quiet. 0: 10 s.
     double cycle;
-    // Delays `leave` by this many seconds. A return within that time causes no call.
+    // Delays `leave` by this many seconds, or by a leaving agent's own `leave-after` if that is
+    // longer. A return within that time causes no call.
     double leave_after;
     // Makes this node a station that only reports, and gets no call of `turn` or `beacons` either.
     bool quiet;

@@ -16,8 +16,8 @@ extern "C" {
 // it has caused. Needs no agent. With false, these two events are prompt too. Default: true.
 int actor_config_set_confirmed(struct actor_config *config, bool confirmed);
 
-// Delays each leave by 0 to 604800 s; a return within that time is no event. A delay implies
-// actor_config_set_confirmed(). Default: 0.
+// Delays each leave by 0 to 604800 s, or by a leaving agent's own `leave-after` if that is longer;
+// a return within that time is no event. A delay implies actor_config_set_confirmed(). Default: 0.
 int actor_config_set_leave_after(struct actor_config *config, int64_t leave_after_ns);
 
 // Sets the silence after which a member is asked whether it is alive; it leaves only if it does not

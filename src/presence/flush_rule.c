@@ -39,6 +39,7 @@ struct flush_mark flush_mark(const struct register_entry *entry)
         row->is_silent,
         row->retry_s,
         row->away_s,
+        row_leave_after_ns(row, -1),
     };
     uint64_t digest = 0;
     for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {

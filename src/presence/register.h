@@ -10,6 +10,7 @@
 #ifndef PRESENCE_REGISTER_H
 #define PRESENCE_REGISTER_H
 
+#include "base/util/time_units.h"
 #include "pace.h"
 
 #include <stdbool.h>
@@ -66,7 +67,7 @@ struct absence {
     bool follows_report; // no report can have been missed between `seen_ms` and the beginning
     bool began_earlier;  // the name was gone before the agents first learned of it (rule R17)
 };
-enum { ROW_ABSENCES = 2, ROW_RETRY_MAX_S = 3600 };
+enum { ROW_ABSENCES = 2, ROW_RETRY_MAX_S = 3600, LEAVE_AFTER_MAX_MS = 604800000 };
 
 // The seconds since a station's boot, and since the start of its program. 0: not reported.
 struct station_ages {
@@ -125,8 +126,10 @@ struct register_row {
     enum absence_cause cause; // the `cause` of that join
     struct topic_end topic;   // only a member's row uses this
     uint32_t away_s;          // the sleep that a member will announce when it stops; 0: none
+    uint32_t leave_after_ms;  // the name's own `leave-after` (rule R3), if `has_leave_after`
     uint16_t traits;          // an agent's bits of enum agent_trait
     uint16_t retry_s;         // a member's longest delay between connection attempts; 0: short
+    bool has_leave_after;     // the name has announced its own `leave-after`, which may be 0
     bool is_doubted;          // a station's row is in doubt: the event topic may contradict it
     bool is_event_pending;    // the broker has yet to acknowledge a station's join or leave
     bool is_actord; // the member announces itself as an agent, whether or not it publishes
@@ -407,6 +410,25 @@ static inline bool register_awaits_event(const struct name_register *names,
 static inline bool row_has_left_earlier(const struct register_row *row)
 {
     return row->state == NAME_OFFLINE && row->absences[0].is_open && row->absences[0].began_earlier;
+}
+
+// Rule R3: returns the name's own `leave-after`, or `default_ns` if it has announced none.
+static inline int64_t row_leave_after_ns(const struct register_row *row, int64_t default_ns)
+{
+    return row->has_leave_after ? row->leave_after_ms * NS_PER_MS : default_ns;
+}
+
+// Takes a value that is out of range, such as -1, for none.
+static inline void row_set_leave_after(struct register_row *row, int64_t leave_after_ms)
+{
+    row->has_leave_after = leave_after_ms >= 0 && leave_after_ms <= LEAVE_AFTER_MAX_MS;
+    row->leave_after_ms = row->has_leave_after ? (uint32_t)leave_after_ms : 0;
+}
+
+static inline bool rows_differ_in_leave_after(const struct register_row *a,
+                                              const struct register_row *b)
+{
+    return row_leave_after_ns(a, -1) != row_leave_after_ns(b, -1);
 }
 
 static inline int64_t time_distance(int64_t a, int64_t b)

@@ -527,6 +527,55 @@ TEST(will_on_the_only_broker_waits_a_third_of_the_gap, .loops = ROWS(leave_delay
     ck_assert_int_eq(wait_for(&seen.emitted.count), leave_delays[_i].delay);
 }
 
+static const struct {
+    int setting, announced;
+    bool is_promised;
+    int delay;
+} own_delays[] = {
+    {0, LEAVE_AFTER, false, LEAVE_AFTER},
+    {LEAVE_AFTER, 0, false, 0},
+    {LEAVE_AFTER, GAP, false, GAP},
+    {LEAVE_AFTER, -1, false, LEAVE_AFTER},
+    {GAP, LEAVE_AFTER_MAX_MS + 1, false, GAP},
+    {GAP, LEAVE_AFTER, true, LEAVE_AFTER},
+    {LEAVE_AFTER, GAP, true, LEAVE_AFTER},
+};
+
+TEST(members_own_leave_after_replaces_the_setting_unless_that_is_a_promise,
+     .loops = ROWS(own_delays))
+{
+    facts->leave_after_ns = own_delays[_i].setting * NS_PER_MS;
+    facts->is_leave_after_promised = own_delays[_i].is_promised;
+    settle();
+    member_register_set_leave_after(&agent, entry_of("x"), own_delays[_i].announced);
+    see("x", NAME_LOST);
+    ck_assert_int_eq(wait_for(&seen.emitted.count), own_delays[_i].delay);
+}
+
+TEST(own_leave_after_hides_a_restart_and_lengthens_the_grace_period)
+{
+    settle();
+    member_register_set_leave_after(&agent, entry_of("x"), LEAVE_AFTER);
+    see("x", NAME_LEFT);
+    run(LEAVE_AFTER - 1);
+    see("x", NAME_RETURNED);
+    see("x", NAME_LOST);
+    reconnect_after(GAP);
+    ck_assert_str_eq(seen.emitted.text, "");
+    ck_assert_int_eq(wait_for(&seen.emitted.count), TIMEOUT + LEAVE_AFTER);
+}
+
+TEST(missed_return_gets_the_members_leave_after)
+{
+    settle();
+    member_register_set_leave_after(&agent, entry_of("x"), LEAVE_AFTER);
+    see("x", NAME_LOST);
+    run(2 * LEAVE_AFTER);
+    receive_row(published("x", NAME_RETURNED));
+    clear();
+    ck_assert_int_ge(wait_for(&seen.published.count), TIMEOUT + LEAVE_AFTER);
+}
+
 TEST(broker_that_answers_after_its_wills_causes_no_leave)
 {
     facts->has_only_broker = true;

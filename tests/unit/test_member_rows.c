@@ -370,6 +370,57 @@ TEST(copy_without_the_sleep_does_not_replace_the_row_with_it)
     ck_assert_int_eq(row_of(a, "x")->state, NAME_ASLEEP);
 }
 
+// x has changed its `leave-after` while a was stopped. Only b has read the announcement.
+static void miss_leave_after(int old_gaps, int new_gaps)
+{
+    start_pair(true, true);
+    struct register_row stored = x_becomes(NAME_ONLINE);
+    row_set_leave_after(&stored, old_gaps * MS_PER_S);
+    a->is_running = false;
+    member_register_set_leave_after(&b->members, register_find(&b->members.names, "x"),
+                                    new_gaps * MS_PER_S);
+    show("x", NAME_LOST);
+    restart_with_x(a, stored);
+}
+
+TEST(agent_learns_a_leave_after_that_its_files_lack, .loops = 2)
+{
+    miss_leave_after(_i == 0 ? -1 : 0, SLEEP_GAPS);
+    run(SLEEP_GAPS);
+    expect_leave_of_x(3); // b's wait for a, which has begun to count later
+}
+
+TEST(copy_with_an_old_leave_after_does_not_replace_the_row)
+{
+    miss_leave_after(0, SLEEP_GAPS);
+    register_mark_pending(&a->members.names, register_find(&a->members.names, "x"), PENDING_SHARE);
+    a->members.exchange.share_ns = a->members.exchange.digest_ns; // just after its request
+    run(3);
+    ck_assert_int_eq(row_of(a, "x")->leave_after_ms, SLEEP_GAPS * MS_PER_S);
+    ck_assert_int_eq(row_of(b, "x")->leave_after_ms, SLEEP_GAPS * MS_PER_S);
+}
+
+TEST(shorter_leave_after_of_another_row_shortens_the_wait)
+{
+    miss_leave_after(SLEEP_GAPS, TIMEOUT_GAPS);
+    run(3);
+    b->is_running = false;
+    expect_leave_of_x(2 * TIMEOUT_GAPS - 3);
+}
+
+// An agent of release 0.14.0 has no such value.
+TEST(rows_that_differ_only_in_leave_after_cause_no_messages)
+{
+    start_pair(true, true);
+    member_register_set_leave_after(&b->members, register_find(&b->members.names, "x"), 1);
+    reconnect(a);
+    run(2 * TIMEOUT_GAPS);
+    a->tells = b->tells = 0;
+    run(HOUR_GAPS / 2);
+    ck_assert_int_eq(a->tells + b->tells, 0);
+    ck_assert_str_eq(world.topic, "");
+}
+
 // The waking is in the observation, or after a crash only in the row.
 TEST(old_sleep_hides_no_death, .loops = 2)
 {
@@ -642,6 +693,12 @@ static const struct {
       .is_claim_fresh = true},
      "0770756d702d30370303fd03830e7f808001800180fec49eac34d849ff03800101020304"
      "feffffffffffffffff0107fe03000004d44ed8498407"},
+    // A `leave-after` follows all that earlier releases read.
+    {{"x",
+      {EPOCH_MS, .state = NAME_ONLINE, .reason = NAME_NEW, .leave_after_ms = 128,
+       .has_leave_after = true},
+      .is_confirmed = true},
+     "0178010082200000000080fec49eac340080fec49eac3480fec49eac3480fec49eac3480fec49eac348001"},
 };
 
 TEST(row_keeps_its_format, .loops = sizeof vectors / sizeof *vectors)

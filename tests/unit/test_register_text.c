@@ -67,6 +67,10 @@ static const struct rewriting rows[] = {
     {"['p',1,'online','new',2,3,-1,5,6,0,{}]", ""},
     {"['p',1,'online','new',2,3,4,5,253402300800000,0,{}]", ""},
     {"['p',1,'online','new',2,3,4,5,6,0,{},{'retry':120}]\n", NULL},
+    {"['p',1,'online','new',2,3,4,5,6,0,{},{'wait':0}]\n", NULL},
+    {"['p',1,'online','new',2,3,4,5,6,0,{},{'wait':604800000}]\n", NULL},
+    {ROW(0, "'wait':604800001"), ROW(0, "")},
+    {ROW(0, "'wait':'long'"), ROW(0, "")},
 };
 
 TEST(row_is_passed_on_with_its_valid_facts, .loops = COUNT(rows))

@@ -699,8 +699,9 @@ const struct option_def options_table[] = {
      .argument = "S",
      .minimum = 0,
      .maximum = 604800,
-     .help = "delay each leave on topics, the event stream and hooks; a return within S seconds is "
-             "no event; the same on all agents",
+     .help = "delay this node's leave on topics, the event stream and hooks; a return within S "
+             "seconds is no event; also applies to the programs and stations that have no value "
+             "of their own",
      .default_value = "0 for members, 30 for stations",
      .field = GROUP_FIELD(leave_after_ns)},
     {.name = "states",

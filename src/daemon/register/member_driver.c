@@ -4,6 +4,7 @@
 #include "group_register.h"
 
 #include "asyncactor/presence.h"
+#include "base/format/wait_field.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/events_link.h"
 #include "daemon/register/store/register_text.h"
@@ -260,6 +261,8 @@ static void describe(struct group_register *self, const char *name)
                               json_integer_value(json_object_get(about, "retry")));
     member_register_set_away(&self->members, entry,
                              json_integer_value(json_object_get(about, "away")));
+    member_register_set_leave_after(&self->members, entry,
+                                    wait_field_read_ms(about, self->group->settings->name));
     json_decref(details);
     json_decref(about);
 }

@@ -2,6 +2,7 @@
 #include "confirmed_events.h"
 
 #include "asyncactor/client.h"
+#include "base/format/wait_field.h"
 #include "presence/members/member_register.h"
 
 #include <jansson.h>
@@ -99,6 +100,8 @@ void confirmed_events_peer_changed(struct confirmed_events *self, const char *na
     if (about != NULL) {
         member_register_set_retry(&self->members, entry,
                                   json_integer_value(json_object_get(about, "retry")));
+        member_register_set_leave_after(&self->members, entry,
+                                        wait_field_read_ms(about, self->actor->group));
     }
     json_decref(about);
 }
@@ -173,6 +176,7 @@ struct confirmed_events *confirmed_events_new(struct actor *actor, int64_t leave
         self->members.ops = &ops;
         self->members.facts.is_observer = true;
         self->members.facts.leave_after_ns = leave_after_ns;
+        self->members.facts.is_leave_after_promised = true;
         register_init(&self->members.names, self->table, NAMES_MAX, link_random(actor->link),
                       &register_ops, self);
     }

@@ -137,11 +137,12 @@ static void share_differences(struct member_register *m, const uint8_t *own, con
     }
 }
 
-// Rule T1: a sleep keeps the row's serial, so the digest does not show who has missed it.
-static void share_sleeps(struct member_register *m)
+// Shares the rows that say how long a leave must wait. Neither a sleep (rule T1) nor a new
+// `leave-after` (rule R3) changes the serial, so the digest does not show who has missed them.
+static void share_waits(struct member_register *m)
 {
     FOR_ENTRIES (entry, &m->names) {
-        if (entry->row.state == NAME_ASLEEP) {
+        if (entry->row.state == NAME_ASLEEP || rows_has_fresh_leave_after(entry)) {
             rows_share(m, entry, agents_response_ns(m));
         }
     }
@@ -188,7 +189,7 @@ static void on_digest(struct member_register *m, const uint8_t *other, bool is_r
     }
 
     if (is_request) {
-        share_sleeps(m);
+        share_waits(m);
     }
     if (m->exchange.is_response_pending) {
         rows_share(m, NULL, agents_response_ns(m));
@@ -437,7 +438,7 @@ static void send_request(struct member_register *m)
     postpone_digest(m);
 
     // Rule T1: this agent may have missed the request of one that has started sooner.
-    share_sleeps(m);
+    share_waits(m);
 }
 
 int64_t member_exchange_run(struct member_register *m)

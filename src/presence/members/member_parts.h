@@ -22,6 +22,17 @@ static inline bool is_leave_pending(const struct register_entry *entry)
     return name_is_joined(entry->observed.state) && !entry->observed.is_present;
 }
 
+// Rule R3: returns the time within which the member may return without an event.
+static inline int64_t leave_after_of(const struct member_register *m,
+                                     const struct register_row *row)
+{
+    const int64_t own_ns = row_leave_after_ns(row, m->facts.leave_after_ns);
+    if (m->facts.is_leave_after_promised) {
+        return MAX(own_ns, m->facts.leave_after_ns);
+    }
+    return own_ns;
+}
+
 // --- member_agents.c ---
 
 // Returns this agent's bits of enum agent_trait.
@@ -122,6 +133,10 @@ void rows_copy_sleep(struct member_register *m, struct register_entry *entry);
 
 // Removes an offline name on all agents. Returns false if it is not offline.
 bool rows_forget(struct member_register *m, struct register_entry *entry);
+
+// Rule R3: whether this agent times the member's pending leave by a `leave-after` that it has read
+// itself, and that another agent may have missed.
+bool rows_has_fresh_leave_after(const struct register_entry *entry);
 
 // Returns the position of the member's oldest observed change, or -1.
 int changes_find(const struct member_register *m, uint64_t key);

@@ -4,7 +4,7 @@
 //
 // The engine, which runs the beacon protocol, reports a leave promptly, even if the fault is the
 // broker's or this agent's own. Its report therefore only makes the leave "pending". The deadline
-// of a pending leave is the setting `leave-after` later, with these exceptions by reason:
+// of a pending leave is the member's `leave-after` later, with these exceptions by reason:
 //
 //    left      The member has sent `left`. If `leave-after` is 0, the leave counts at once.
 //    lost      The member's connection has closed, as its will shows. If a broker is the group's
@@ -56,16 +56,17 @@ static bool has_left_by_row(const struct register_entry *entry)
 }
 
 // Returns the time from the engine's leave to the deadline of the pending leave.
-static int64_t leave_delay_ns(const struct member_facts *facts, enum name_reason reason)
+static int64_t leave_delay_ns(const struct member_register *m, const struct register_entry *entry)
 {
+    const int64_t leave_after_ns = leave_after_of(m, &entry->row);
     // Rule R2: a stopping broker sends the wills of living members, and some brokers still
     // acknowledge requests for a moment afterwards.
-    if (reason == NAME_LOST && facts->has_only_broker) {
-        const int64_t will_delay_ns = MIN(facts->gap_ns / WILL_DELAYS_PER_GAP, NS_PER_S);
-        return MAX(facts->leave_after_ns, will_delay_ns);
+    if (entry->observed.reason == NAME_LOST && m->facts.has_only_broker) {
+        const int64_t will_delay_ns = MIN(m->facts.gap_ns / WILL_DELAYS_PER_GAP, NS_PER_S);
+        return MAX(leave_after_ns, will_delay_ns);
     }
-    // Rule R3: the operator allows each member this time to return without an event.
-    return facts->leave_after_ns;
+    // Rule R3: the operator allows the member this time to return without an event.
+    return leave_after_ns;
 }
 
 // Rule R1: returns the time within which a living member reconnects and sends a message. The member
@@ -134,8 +135,8 @@ static void review_leave_at_return(struct member_register *m, struct register_en
         return;
     }
     // Rule R3: a member that returns within `leave-after` has no event.
-    const int64_t left_ns = observed->deadline_ns - leave_delay_ns(&m->facts, observed->reason);
-    if (m->facts.now.ns - left_ns < m->facts.leave_after_ns) {
+    const int64_t left_ns = observed->deadline_ns - leave_delay_ns(m, entry);
+    if (m->facts.now.ns - left_ns < leave_after_of(m, &entry->row)) {
         return;
     }
 
@@ -241,7 +242,7 @@ static void on_leave(struct member_register *m, struct register_entry *entry,
         on_agent_lost(m, entry);
     }
 
-    observed->deadline_ns = m->facts.now.ns + leave_delay_ns(&m->facts, reason);
+    observed->deadline_ns = m->facts.now.ns + leave_delay_ns(m, entry);
     if (reason == NAME_EXPIRED) {
         // Rule R1: a member that has been silent since the interruption may yet reconnect.
         if (entry->member.is_unheard) {
@@ -255,7 +256,7 @@ static void on_leave(struct member_register *m, struct register_entry *entry,
     if (reason == NAME_LEFT) {
         observed->seen_ms = m->facts.now.ms;
         // Rule R2: a stopping broker cannot cause a `left`, so it needs no acknowledgement.
-        if (m->facts.leave_after_ns == 0) {
+        if (leave_after_of(m, &entry->row) == 0) {
             decide_leave(m, entry);
         }
     }
@@ -299,7 +300,7 @@ static void grant_grace_period(const struct member_register *m, struct register_
                                int64_t outage_ns)
 {
     struct observation *observed = &entry->observed;
-    const int64_t end_ns = m->facts.now.ns + timeout_of(m, entry) + m->facts.leave_after_ns;
+    const int64_t end_ns = m->facts.now.ns + timeout_of(m, entry) + leave_after_of(m, &entry->row);
     entry->member.grace_ns = end_ns;
     entry->member.heard_ns = m->facts.now.ns;
     entry->member.differs_ns = 0;
@@ -543,7 +544,12 @@ static void review_difference(struct member_register *m, struct register_entry *
     // A join is false only once the member has had its sleep, and a timeout in which to send. A
     // leave then corrects it.
     if (!name_is_joined(entry->observed.state)) {
-        if (age_ns >= timeout_of(m, entry) + entry->row.for_s * NS_PER_S) {
+        int64_t wait_ns = timeout_of(m, entry) + entry->row.for_s * NS_PER_S;
+        // Rule R3: this agent may have missed a return, after which the member's link broke again.
+        if (name_is_joined(entry->row.state)) {
+            wait_ns += row_leave_after_ns(&entry->row, 0);
+        }
+        if (age_ns >= wait_ns) {
             rows_queue_change(m, entry, correction_reason(entry));
         }
         return;

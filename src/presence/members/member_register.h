@@ -55,7 +55,10 @@ struct member_facts {
     int64_t acked_request_ns;
     int64_t timeout_ns;   // a living member reconnects and sends a message within this time
     int64_t discovery_ns; // see member_register_timeout_ns()
-    int64_t leave_after_ns, forget_ns;
+    // Rule R3: this node's setting, which is the default for members that announce none.
+    int64_t leave_after_ns;
+    bool is_leave_after_promised; // no leave comes sooner, whatever its member has announced
+    int64_t forget_ns;
     struct python_facts python;
 };
 
@@ -193,6 +196,10 @@ void member_register_set_retry(struct member_register *m, struct register_entry 
 // Notes the sleep that the member will announce when it stops, as its announcement states; 0: none.
 void member_register_set_away(struct member_register *m, struct register_entry *entry,
                               int64_t away_s);
+
+// Notes the member's own `leave-after`, as its announcement states; -1: none.
+void member_register_set_leave_after(struct member_register *m, struct register_entry *entry,
+                                     int64_t leave_after_ms);
 
 // Rule R17: whether a member that leaves, or has left, was gone before the agents learned of it.
 bool member_has_left_earlier(const struct register_entry *entry);

@@ -32,6 +32,7 @@ enum {
     CLAIM_ID,
     ABSENCES, // the newest first
     RETRY_S = ABSENCES + ROW_ABSENCES * ABSENCE_NUMBERS,
+    LEAVE_AFTER_MS,
     NUMBERS
 };
 
@@ -46,6 +47,7 @@ enum {
     HAS_ABSENCE = 128, // the row has its last absence; the next bit stands for the one before
     HAS_RETRY = HAS_ABSENCE << ROW_ABSENCES,
     BEGAN_EARLIER = HAS_RETRY << 1, // a bit for each absence, like HAS_ABSENCE
+    HAS_LEAVE_AFTER = BEGAN_EARLIER << ROW_ABSENCES,
 };
 
 // The limit leaves room for the later times of the rows that will replace this one.
@@ -58,6 +60,9 @@ _Static_assert(REGISTER_NAME_BYTES + 5 * SERIAL + 8 * (NUMBERS - SERIAL) + 2 <= 
 // Whether the encoded row has that number. FLAGS comes before all numbers that depend on it.
 static bool is_sent(const uint64_t numbers[NUMBERS], int index)
 {
+    if (index == LEAVE_AFTER_MS) {
+        return (numbers[FLAGS] & HAS_LEAVE_AFTER) != 0;
+    }
     if (index == RETRY_S) {
         return (numbers[FLAGS] & HAS_RETRY) != 0;
     }
@@ -79,7 +84,7 @@ static bool is_masked(const uint64_t numbers[NUMBERS], int index)
     if (index == EXPIRED_SERIAL) {
         return !name_is_joined((enum name_state)numbers[STATE]);
     }
-    if (index < ABSENCES || index == RETRY_S) {
+    if (index < ABSENCES || index >= RETRY_S) {
         return index > SERIAL && index < CLAIM_ID;
     }
 
@@ -143,7 +148,8 @@ size_t member_row_encode(const struct wire_row *wire, uint8_t bytes[WIRE_ROW_MAX
     const int flags = row->is_actord * IS_ACTORD + wire->is_confirmed * IS_CONFIRMED +
                       topic->is_join * IS_JOIN + topic->is_doubted * IS_DOUBTED +
                       (topic->claim.id != 0) * HAS_CLAIM + topic->claim.is_join * CLAIMS_JOIN +
-                      wire->is_claim_fresh * IS_CLAIM_FRESH + (row->retry_s != 0) * HAS_RETRY;
+                      wire->is_claim_fresh * IS_CLAIM_FRESH + (row->retry_s != 0) * HAS_RETRY +
+                      row->has_leave_after * HAS_LEAVE_AFTER;
     uint64_t numbers[NUMBERS] = {[STATE] = row->state,
                                  [REASON] = row->reason,
                                  [FLAGS] = (uint64_t)flags,
@@ -160,7 +166,8 @@ size_t member_row_encode(const struct wire_row *wire, uint8_t bytes[WIRE_ROW_MAX
                                  [CLAIM_MADE_MS] = (uint64_t)topic->claim.made_ms,
                                  [CLAIM_SENT_MS] = (uint64_t)topic->claim.sent_ms,
                                  [CLAIM_ID] = topic->claim.id,
-                                 [RETRY_S] = row->retry_s};
+                                 [RETRY_S] = row->retry_s,
+                                 [LEAVE_AFTER_MS] = row->leave_after_ms};
     add_absences(row, numbers);
 
     size_t len = strlen(wire->name);
@@ -256,6 +263,9 @@ bool member_row_decode(const uint8_t *bytes, size_t len, struct wire_row *wire)
                                                    .sent_ms = (int64_t)numbers[CLAIM_SENT_MS],
                                                    .is_join = (flags & CLAIMS_JOIN) != 0}};
 
+    if ((flags & HAS_LEAVE_AFTER) != 0 && numbers[LEAVE_AFTER_MS] <= LEAVE_AFTER_MAX_MS) {
+        row_set_leave_after(&wire->row, (int64_t)numbers[LEAVE_AFTER_MS]);
+    }
     topic_normalize(&wire->row.topic);
     take_absences(numbers, &wire->row);
     return true;

@@ -117,11 +117,28 @@ static bool outdates_state_topic(const struct register_row *old, const struct re
     return old->topic.is_join != row->topic.is_join;
 }
 
+// Rule R3: the member's `leave-after` may become known while its leave is pending.
+static void retime_leave(const struct member_register *m, struct register_entry *entry,
+                         const struct register_row *old)
+{
+    struct observation *observed = &entry->observed;
+    const int64_t shift_ns = leave_after_of(m, &entry->row) - leave_after_of(m, old);
+    if (!is_leave_pending(entry) || observed->deadline_ns == REGISTER_NEVER) {
+        return;
+    }
+
+    // Rule R1: the deadline may not have included the old value, and a timeout must remain.
+    const int64_t least_ns = MIN(observed->deadline_ns, m->facts.now.ns + m->facts.timeout_ns);
+    observed->deadline_ns = MAX(observed->deadline_ns + shift_ns, least_ns);
+    entry->member.grace_ns += shift_ns;
+}
+
 void rows_set(struct member_register *m, struct register_entry *entry, struct register_row row)
 {
     const struct register_row old = entry->row;
     register_set_row(&m->names, entry, &row, m->facts.now);
 
+    retime_leave(m, entry, &old);
     if (outdates_state_topic(&old, &row)) {
         register_mark_pending(&m->names, entry, PENDING_STATE);
     }
@@ -188,6 +205,21 @@ void member_register_set_away(struct member_register *m, struct register_entry *
     if (row.away_s != entry->row.away_s) {
         rows_set(m, entry, row);
     }
+}
+
+void member_register_set_leave_after(struct member_register *m, struct register_entry *entry,
+                                     int64_t leave_after_ms)
+{
+    struct register_row row = entry->row;
+    row_set_leave_after(&row, leave_after_ms);
+    if (rows_differ_in_leave_after(&row, &entry->row)) {
+        rows_set(m, entry, row);
+    }
+}
+
+bool rows_has_fresh_leave_after(const struct register_entry *entry)
+{
+    return entry->row.has_leave_after && entry->member.has_joined && is_leave_pending(entry);
 }
 
 void rows_share(struct member_register *m, const struct register_entry *entry, int64_t wait_ns)
@@ -434,6 +466,20 @@ static bool is_silent_by_row(const struct register_row *own, const struct regist
     return name_is_joined(own->state) || own->is_silent;
 }
 
+// Rule R3: whether another agent's row has a better `leave-after` than the entry's own.
+static bool takes_leave_after(const struct register_entry *entry, const struct register_row *other)
+{
+    // The sender has missed the announcement, or is of release 0.14.0.
+    if (!other->has_leave_after) {
+        return false;
+    }
+    // This agent has read the announcement itself.
+    if (entry->member.has_joined) {
+        return false;
+    }
+    return !entry->row.has_leave_after || other->serial >= entry->row.serial;
+}
+
 // Returns the row that results from the entry's own and a received one.
 static struct register_row merged_row(const struct member_register *m,
                                       const struct register_entry *entry,
@@ -470,6 +516,9 @@ static struct register_row merged_row(const struct member_register *m,
     // Rule R1: this agent has not read the announcement of a member that it has not met.
     if (!entry->member.has_joined && other->retry_s != 0) {
         row.retry_s = other->retry_s;
+    }
+    if (takes_leave_after(entry, other)) {
+        row_set_leave_after(&row, other->leave_after_ms);
     }
     return row;
 }
@@ -523,6 +572,10 @@ static bool replaces_own_copy(const struct register_entry *entry, const struct w
     if (entry->row.state == NAME_ASLEEP && wire->row.seen_ms < entry->row.seen_ms) {
         return false;
     }
+    // Rule R3: a copy with an outdated `leave-after` would cause a leave at the wrong time.
+    if (rows_has_fresh_leave_after(entry) && rows_differ_in_leave_after(&entry->row, &wire->row)) {
+        return false;
+    }
     // Rule T8: an agent without files would publish the event of an unconfirmed copy again.
     return wire->is_confirmed || !entry->member.is_confirmed;
 }
@@ -552,6 +605,9 @@ static void merge_confirmation(struct member_register *m, struct register_entry 
 static bool details_differ(const struct register_row *a, const struct register_row *b)
 {
     if (a->traits != b->traits || absences_differ(a, b)) {
+        return true;
+    }
+    if (rows_differ_in_leave_after(a, b)) {
         return true;
     }
     if (a->topic.acked_ms != b->topic.acked_ms || a->topic.count != b->topic.count) {

@@ -34,7 +34,7 @@ int64_t member_sleep_wait_ns(const struct member_register *m, const struct obser
 static void wait_for_waking(const struct member_register *m, struct register_entry *entry)
 {
     const int64_t end_ns = m->facts.now.ns + member_sleep_wait_ns(m, &entry->observed);
-    const int64_t deadline_ns = end_ns + m->facts.timeout_ns + m->facts.leave_after_ns;
+    const int64_t deadline_ns = end_ns + m->facts.timeout_ns + leave_after_of(m, &entry->row);
     entry->observed.deadline_ns = MAX(deadline_ns, entry->member.grace_ns);
 }
 
@@ -88,7 +88,7 @@ bool member_sleep_presume(struct member_register *m, struct register_entry *entr
     const int64_t for_ms = now.ms - observed->seen_ms + (end_ns - now.ns) / NS_PER_MS;
     observed->for_s = (uint32_t)MIN(for_ms / MS_PER_S, STATION_FOR_MAX_S);
     observed->state = NAME_ASLEEP;
-    observed->deadline_ns = end_ns + m->facts.timeout_ns + m->facts.leave_after_ns;
+    observed->deadline_ns = end_ns + m->facts.timeout_ns + leave_after_of(m, &entry->row);
     m->is_list_outdated = true;
     return true;
 }

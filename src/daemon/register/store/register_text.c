@@ -247,6 +247,9 @@ size_t register_write_row(const struct register_entry *entry, const struct share
     add_number(&extras, "traits", row->traits, 0);
     add_number(&extras, "retry", row->retry_s, 0);
     add_number(&extras, "sleeps", row->away_s, 0);
+    if (row->has_leave_after) {
+        add_number(&extras, "wait", row->leave_after_ms, -1);
+    }
     add_topic(&extras, &row->topic);
     add_absences(&extras, row);
     if (timeout != NULL) {
@@ -307,6 +310,7 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
     parsed->row.traits = (uint16_t)get_number(extras, "traits", UINT16_MAX, 0);
     parsed->row.retry_s = (uint16_t)get_number(extras, "retry", ROW_RETRY_MAX_S, 0);
     parsed->row.away_s = (uint32_t)get_number(extras, "sleeps", STATION_FOR_MAX_S, 0);
+    row_set_leave_after(&parsed->row, get_number(extras, "wait", LEAVE_AFTER_MAX_MS, -1));
     // The row of a publisher of release 0.7.0 has only this flag, or bit 3 of the traits too.
     if ((flags & ROW_AGENT) != 0) {
         parsed->row.traits |= TRAIT_TOPIC;
