@@ -967,6 +967,7 @@ static void restart(bool is_orderly, int downtime)
 
 static const struct {
     bool lacks_away, crashes, was_lost, was_unlinked, has_record, is_met, restarts_again;
+    bool is_gateway;
     int leave_after; // from the last start
 } silences[] = {
     {.leave_after = AWAY + TIMEOUT},
@@ -980,6 +981,7 @@ static const struct {
     {.has_record = true, .leave_after = TIMEOUT},
     {.has_record = true, .restarts_again = true, .leave_after = TIMEOUT},
     {.is_met = true, .leave_after = TIMEOUT},
+    {.is_gateway = true, .leave_after = TIMEOUT},
 };
 
 TEST(silence_is_a_sleep_only_after_an_orderly_stop_without_other_evidence, .loops = ROWS(silences))
@@ -996,6 +998,9 @@ TEST(silence_is_a_sleep_only_after_an_orderly_stop_without_other_evidence, .loop
     restart(!silences[_i].crashes, DOWNTIME);
     if (silences[_i].has_record) {
         step((struct member_input){MEMBER_INPUT_PRESENCE_RECORD, .name = "x"});
+    }
+    if (silences[_i].is_gateway) {
+        step((struct member_input){MEMBER_INPUT_GATEWAY, .name = "x"});
     }
     if (silences[_i].is_met) {
         see("x", NAME_RETURNED);

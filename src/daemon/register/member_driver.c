@@ -373,6 +373,50 @@ static void poll_records_of_unmet(struct group_register *self)
     }
 }
 
+static bool may_presume_sleep(const struct group_register *self)
+{
+    FOR_ENTRIES (entry, &self->members.names) {
+        if (entry->row.away_s == 0 || entry->member.has_joined) {
+            continue;
+        }
+        if (entry->observed.may_sleep && entry->observed.state == NAME_ONLINE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Reads the labels without parsing the details, since a fleet may have 100,000 of them.
+static void poll_gateways_of(struct group_register *self, const struct name_register *names)
+{
+    static const char key[] = "\"via\":\"";
+    FOR_ENTRIES (entry, names) {
+        const char *label = entry->details != NULL ? strstr(entry->details, key) : NULL;
+        if (label == NULL || entry->row.state == NAME_FORGOTTEN) {
+            continue;
+        }
+
+        const char *value = label + strlen(key);
+        char name[REGISTER_NAME_BYTES];
+        if (register_parse_name(value, strcspn(value, "\""), name)) {
+            step(self, (struct member_input){.type = MEMBER_INPUT_GATEWAY, .name = name});
+        }
+    }
+}
+
+// Rule T1: no sleep is presumed for a gateway. That matters only in the grace period after a start.
+static void poll_gateways(struct group_register *self)
+{
+    if (!may_presume_sleep(self)) {
+        return;
+    }
+
+    poll_gateways_of(self, &self->members.names);
+    if (self->has_stations) {
+        poll_gateways_of(self, &self->station_register.names);
+    }
+}
+
 static void poll_engine(struct group_register *self)
 {
     self->polled_ns = self->members.facts.now.ns;
@@ -385,6 +429,7 @@ static void poll_engine(struct group_register *self)
         actor_presences(self->group->actor, poll_record, self);
     }
     poll_records_of_unmet(self);
+    poll_gateways(self);
 }
 
 static void withdraw_stations(struct group_register *self)

@@ -731,6 +731,12 @@ int64_t member_register_step(struct member_register *m, const struct member_inpu
     case MEMBER_INPUT_PRESENCE_RECORD:
         on_presence_record(m, in->name);
         break;
+    case MEMBER_INPUT_GATEWAY:
+        // Rule T1: a presumed sleep of a gateway would hide the death of its whole site.
+        if (entry != NULL && !entry->member.has_joined) {
+            entry->observed.may_sleep = false;
+        }
+        break;
     case MEMBER_INPUT_STATION:
         if (entry != NULL) {
             m->is_list_outdated = true;

@@ -149,6 +149,7 @@ enum member_input_type {
     // The time of a member's last message; fields: name, heard_ns, back_by_ns, is_in_doubt.
     MEMBER_INPUT_STATUS,
     MEMBER_INPUT_PRESENCE_RECORD, // the broker has a presence record; field: name
+    MEMBER_INPUT_GATEWAY,         // another name has this one in its label `via`; field: name
     MEMBER_INPUT_STATION, // the name is a station's, and has no events as a member; field: name
     MEMBER_INPUT_FORGET,  // all agents forget the name, if it is offline; field: name
     MEMBER_INPUT_TELL,    // any application message; fields: name, message, len
