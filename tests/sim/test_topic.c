@@ -84,6 +84,8 @@ static struct {
     int count, agents, publishers;
     struct host nodes[NODES_MAX];
     int64_t latency_ns, leave_after_ns;
+    bool is_unequal; // each agent has its own `leave-after`, and announces it
+    int64_t own_leave_after_ns[NODES_MAX];
     bool has_failed[NODES_MAX];    // the node has had a fault of its own
     enum listing truth[NODES_MAX]; // what each list must say, if `has_truth`
     bool has_truth[NODES_MAX];
@@ -305,6 +307,20 @@ static void set_linked(int index, bool is_linked)
     }
 }
 
+static int64_t leave_after_of(int agent)
+{
+    return trial.is_unequal ? trial.own_leave_after_ns[agent] : trial.leave_after_ns;
+}
+
+static void read_announcement(int agent, int member)
+{
+    struct member_register *members = &trial.nodes[agent].members;
+    struct register_entry *entry = register_find(&members->names, world_name(trial.world, member));
+    if (trial.is_unequal && member < trial.agents) {
+        member_register_set_leave_after(members, entry, leave_after_of(member) / NS_PER_MS);
+    }
+}
+
 static void pass_change(int agent, const struct event *event)
 {
     static const enum name_reason reasons[] = {
@@ -324,6 +340,9 @@ static void pass_change(int agent, const struct event *event)
          (struct member_input){.type = change.is_join ? MEMBER_INPUT_JOIN : MEMBER_INPUT_LEAVE,
                                .name = change.member,
                                .reason = change.reason});
+    if (change.is_join) {
+        read_announcement(agent, change.member[0] - 'a');
+    }
     if (trial.is_broker_stopping) {
         step(agent, (struct member_input){.type = MEMBER_INPUT_TIMER}); // before the link is down
     }
@@ -398,7 +417,7 @@ static void reset_host(int index, bool has_rows)
                                                 .is_stored = trial.kind >= RESTARTS,
                                                 .has_topic = is_publisher(index),
                                                 .timeout_ns = TIMEOUT_NS,
-                                                .leave_after_ns = trial.leave_after_ns,
+                                                .leave_after_ns = leave_after_of(index),
                                                 .forget_ns = 604800 * NS_PER_S};
     node->members.seed = prng_bits(&trial.prng);
     register_init(names, node->memory, NODES_MAX, 0, &register_ops, node);
@@ -443,6 +462,7 @@ static void start(int index)
         set_linked(index, true);
         step(index, (struct member_input){.type = MEMBER_INPUT_JOIN,
                                           .name = world_name(trial.world, index)});
+        read_announcement(index, index);
     }
 }
 
@@ -819,6 +839,9 @@ static void open_world(enum kind kind, uint64_t seed)
     if (kind >= NO_TOPIC) {
         trial.publishers = kind == GATEWAYS ? (trial.agents + 1) / 2 : 0;
     }
+    for (int i = 0; trial.is_unequal && i < trial.count; i++) {
+        trial.own_leave_after_ns[i] = draw(3) * 8 * GAP_NS;
+    }
     trial.world = world_new(&config);
     for (int i = 0; i < trial.count; i++) {
         world_add(trial.world, (char[]){(char)('a' + i), '\0'}, i);
@@ -1001,9 +1024,8 @@ static void restore_agents(void)
 }
 
 // In the end all agents return, and some programs stay dead.
-static void play_with_registers(enum kind kind, uint64_t seed)
+static void disturb_registers(enum kind kind)
 {
-    open_world(kind, seed);
     repair_all(trial.count);
     run_for(30 * GAP_NS);
     for (int i = 0; i < FAULTS / 2; i++) {
@@ -1027,6 +1049,12 @@ static void play_with_registers(enum kind kind, uint64_t seed)
     if (kind == EXACT) {
         check_once(0);
     }
+}
+
+static void play_with_registers(enum kind kind, uint64_t seed)
+{
+    open_world(kind, seed);
+    disturb_registers(kind);
     count_repeats();
     if (kind != EXACT && !is_lossy() && seed % 2 == 0) {
         restore_agents();
@@ -1114,3 +1142,92 @@ TEST_AGAIN(every_change_reaches_the_topic, .first = NO_TOPIC);
 
 CASE("T: gateways");
 TEST_AGAIN(every_change_reaches_the_topic, .first = GATEWAYS);
+
+// --- Agents with unequal values of `leave-after` (rule R3) ---------------------------------------
+
+#define MOBILE_NS (20 * TIMEOUT_NS)
+
+static void expect_listing(int member, enum listing listing)
+{
+    for (int i = 0; i < trial.agents; i++) {
+        if (i == member || !is_healthy(i)) {
+            continue;
+        }
+        ck_assert_msg(listing_of(i, member) == listing,
+                      "seed %" PRIu64 ": %c is wrong about %c at %.3f s", trial.seed, 'a' + i,
+                      'a' + member, (double)now_ns() / 1e9);
+    }
+}
+
+// A host gets a long value by a reload, and is down for half of it. Meanwhile another agent may
+// restart. If a third one stays, the restarted one may have missed the reload or lost its files.
+static void hide_absence(int mobile, int other)
+{
+    const bool misses_reload = trial.agents > 2 && draw(2) == 0;
+    if (misses_reload) {
+        apply_fault(other, draw(2) == 0 ? KILL : STOP);
+        run_for(2 * TIMEOUT_NS);
+    }
+    trial.own_leave_after_ns[mobile] = trial.nodes[mobile].members.facts.leave_after_ns = MOBILE_NS;
+    for (int i = 0; i < trial.agents; i++) {
+        if (is_healthy(i)) {
+            read_announcement(i, mobile);
+        }
+    }
+
+    const int first = trial.message_count;
+    apply_fault(mobile, KILL);
+    run_for(prng_between(&trial.prng, GAP_NS, MOBILE_NS / 4));
+    if (!misses_reload && draw(2) == 0) {
+        apply_fault(other, KILL);
+    } else if (misses_reload && draw(2) == 0) {
+        reset_host(other, false);
+    }
+    if (!is_healthy(other)) {
+        repair(other);
+    }
+    run_for(MOBILE_NS / 4);
+    expect_listing(mobile, PRESENT);
+    repair(mobile);
+    check_true();
+
+    for (int i = first; i < trial.message_count; i++) {
+        ck_assert_msg(trial.messages[i].member != mobile || trial.messages[i].is_join,
+                      "seed %" PRIu64 ": a short absence has caused a leave", trial.seed);
+    }
+}
+
+static void play_unequal(enum kind kind, uint64_t seed)
+{
+    open_world(kind, seed);
+    disturb_registers(kind);
+    // A lossy transport may lose the one row that has the value.
+    if (trial.agents > 1 && !is_lossy()) {
+        const int mobile = draw(trial.agents), other = (mobile + 1) % trial.agents;
+        hide_absence(mobile, other);
+
+        // The mobile host's value delays only its own leave.
+        apply_fault(other, KILL);
+        run_for(leave_after_of(other) + 2 * GAP_NS);
+        expect_listing(other, MISSING);
+        repair(other);
+        check_true();
+        apply_fault(mobile, KILL);
+        run_for(MOBILE_NS + 2 * GAP_NS);
+        expect_listing(mobile, MISSING);
+        check_true();
+    }
+    world_free(trial.world);
+}
+
+CASE("R3: unequal values");
+
+TEST(each_agent_leaves_after_its_own_time)
+{
+    const uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 100);
+    trial.is_unequal = true;
+    for (uint64_t seed = first; seed < first + seeds; seed++) {
+        play_unequal((enum kind)(RESTARTS + seed % (KINDS - RESTARTS)), seed);
+    }
+    trial.is_unequal = false;
+}

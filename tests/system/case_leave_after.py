@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: MIT
+"""A node's own `leave-after`. tests/sim/test_topic.c has agents with unequal values under faults."""
+
+import secrets
+import signal
+
+import api
+from case_serf import start_agents
+from case_udp import start_lan
+from cases import SERF, case
+from clock import check
+from follow_program import calls_of, start_observer
+from station_reports import report, start_keeper
+from subscriber import Subscriber, stored_agent
+from world import TOLERANT, World
+
+OWN = 20  # seconds
+
+
+def await_waits(world: World, agent, waits) -> None:
+    """Waits until the agent has read these announcements."""
+
+    def stated():
+        members = api.ask(agent.socket, "/v1/groups/g")[1]["members"]
+        return {row["name"]: (row.get("about") or {}).get("wait") for row in members}
+
+    world.wait(f"the announcements {waits}", 15, lambda: waits.items() <= stated().items())
+
+
+def leave_of(world: World, agent, name: str, seconds: float, after: float = 0.0) -> float:
+    def leaves():
+        return [event for event in world.events("leave", after, agent) if event["member"] == name]
+
+    return world.wait(f"the leave of {name}", seconds, leaves)[0].mono
+
+
+def check_own_times(world: World, *options: str) -> None:
+    """The observer's value is neither added to that of an agent, nor taken for the longer one."""
+    observer = stored_agent(world, "a", "--leave-after=600", *options)
+    file = world.dir / "b.conf"
+    file.write_text(f"group g {{ leave-after = {OWN} }}\ngroup lab {{ }}\ngroup yard {{ }}\n")
+    mobile, critical = world.node("b", "--config", str(file), *options, groups=()), world.node("c", *options)
+    await_waits(world, observer, {"b": [0, {"g": OWN}], "c": 0})
+    world.await_all_tagged([mobile, critical])
+
+    stopped = mobile.terminate()
+    critical.terminate()
+    check(leave_of(world, observer, "c", 5) < stopped + OWN, "the leave of c has waited")
+    check(leave_of(world, observer, "b", OWN) >= stopped + OWN, "the leave of b is early")
+
+
+@case(seconds=60, timing=TOLERANT, long_lease=True)
+def own_leave_after_with_a_key(world: World) -> None:
+    """With a key, an agent's own `leave-after` counts for it, and the broker cannot read that value."""
+    world.start_broker()
+    key, records = world.dir / "keys", world.tap("actor/@/+")
+    key.write_text(f"{secrets.token_hex(32)}\n")
+    check_own_times(world, "--key-file", str(key))
+    check(records.heard and not any("wait" in str(each.payload) for each in records.heard), "a record has the value")
+
+
+@case(seconds=60, timing=TOLERANT, long_lease=True)
+def own_leave_after_udp(world: World) -> None:
+    """On UDP, an agent's own `leave-after` counts for it."""
+    start_lan(world, "abc")
+    check_own_times(world)
+
+
+@case(seconds=35, long_lease=True, real_clock=SERF)
+def own_leave_after_serf(world: World) -> None:
+    """On Serf, an agent's own `leave-after` counts for it."""
+    start_agents(world, "abc")
+    check_own_times(world)
+
+
+@case(seconds=200, timing=TOLERANT, long_lease=True)
+def own_leave_after_outlasts_the_observer(world: World) -> None:
+    """A value from a reload counts for a program, for an agent that has crashed, and for one that starts later."""
+    world.start_broker()
+    topic, file = Subscriber(world), world.dir / "x.conf"
+    file.write_text("group g { }\n")
+    agent, program = stored_agent(world, "a"), start_observer(world, "p")
+    mobile = world.node("x", "--topics", "none", "--config", str(file), groups=())
+    topic.expect("join", "apx")
+    file.write_text("leave-after = 120\ngroup g { }\n")
+    mobile.process.send_signal(signal.SIGHUP)
+    await_waits(world, agent, {"x": 120})
+    journal = world.dir / "a" / "g+a.journal" / "0000000000000001.jsonl"
+    world.wait("the stored value", 5, lambda: '"wait":120000' in journal.read_text())
+
+    killed = mobile.kill()
+    agent.kill()
+    agent = stored_agent(world, "a")
+    world.await_event("join", 10, killed, node=agent)
+    for observer in agent, stored_agent(world, "b"):
+        delay = leave_of(world, observer, "x", 160) - killed
+        check(delay >= 120, f"the leave comes on {observer.name} after {delay:.0f} s")
+    (call,) = (call for call in calls_of(program) if call[:2] == ["leave", "x"])
+    check(float(call[2]) >= killed + 120, f"the callback comes after {float(call[2]) - killed:.0f} s")
+
+
+@case(seconds=60, timing=TOLERANT, long_lease=True)
+def no_sleep_is_presumed_for_a_gateway(world: World) -> None:
+    """A host with `away` that vanishes while no agent runs leaves, if a member or a station has it as `via`."""
+    world.start_broker()
+    topic, stations = Subscriber(world), Subscriber(world, stations=True)
+    agent = start_keeper(world)
+    hosts = [world.node(name, "--topics", "none", "--away", "600") for name in "xyz"]
+    member = world.node("m", "--topics", "none", "--tag", "via=x")
+    topic.expect("join", "amxyz")
+    member.terminate()  # it would witness the sleeps
+    topic.expect("leave", "m")
+    report(world.tap("none"), "pump", tags={"via": "y"})
+    stations.expect("join", ["pump"])
+    agent.terminate()
+    topic.expect("leave", "a")
+    agent.wait(5)
+    for host in hosts:
+        host.terminate()
+        host.wait(10)
+
+    agent = stored_agent(world, "a", "--stations")
+    topic.expect("join", "a")
+    topic.expect("leave", "xy", 30)
+    names = api.ask(agent.socket, "/v1/groups/g/names")[1]["names"]
+    check([row["state"] for row in names if row["name"] == "z"] == ["asleep"], names)
