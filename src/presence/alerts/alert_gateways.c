@@ -37,7 +37,7 @@ static bool leads_into_cycle(const struct alert_sites *sites, const struct alert
 void gateways_link(struct alert_sites *sites)
 {
     FOR_NODES (node, sites) {
-        node->has_gateway = names_a_node(sites, node) && !leads_into_cycle(sites, node);
+        node->memory.has_gateway = names_a_node(sites, node) && !leads_into_cycle(sites, node);
         node->dependant_heard_ns = ALERT_LONG_AGO;
         node->memory.behind = 0;
     }
@@ -128,7 +128,7 @@ static void decide(struct site_step *step, struct alert_node *node)
 {
     struct alert_site_memory *memory = &node->memory;
     // A name that a receiver misses stays missing, so that no later break makes it new again.
-    if (!node->has_gateway || node->is_reported || memory->is_exposed) {
+    if (!memory->has_gateway || node->is_reported || memory->is_exposed) {
         memory->is_behind = false;
         return;
     }
@@ -153,6 +153,17 @@ static void decide(struct site_step *step, struct alert_node *node)
     }
 }
 
+static bool has_missing_gateway(const struct alert_sites *sites, const struct alert_node *node)
+{
+    FOR_GATEWAYS (gateway, sites, node) {
+        const bool is_excused = gateway->is_muted || gateway->memory.is_behind;
+        if (gateway->state == ALERT_NODE_OFFLINE && !is_excused) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void gateways_decide(struct site_step *step)
 {
     FOR_NODES (node, step->sites) {
@@ -169,5 +180,8 @@ void gateways_decide(struct site_step *step)
         if (node->state == ALERT_NODE_OFFLINE) {
             decide(step, node);
         }
+    }
+    FOR_NODES (node, step->sites) {
+        node->memory.is_counted = node->memory.is_behind && has_missing_gateway(step->sites, node);
     }
 }

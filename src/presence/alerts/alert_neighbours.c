@@ -104,7 +104,10 @@ static bool is_critical(const struct alert_node *node, const struct alert_times 
 static bool has_recent_leave(const struct alert_node *node, const struct alert_times *times)
 {
     const struct alert_site_memory *memory = &node->memory;
-    if (node->state != ALERT_NODE_OFFLINE || node->is_muted || memory->is_exposed) {
+    if (node->state != ALERT_NODE_OFFLINE || memory->is_exposed) {
+        return false;
+    }
+    if (node->is_muted || node->is_reported) {
         return false;
     }
     if (memory->left_ns <= times->now_ns - alert_gather_ns(times)) {
@@ -196,8 +199,10 @@ static void decide(struct search *search, struct alert_node *node)
             node->memory.waits = true;
         }
     }
-    want_questions(search, node, labels, count);
-    site_review_soon(search->step);
+    if (count > 0 || node->memory.has_gateway) {
+        want_questions(search, node, labels, count);
+        site_review_soon(search->step);
+    }
 }
 
 // --- Questions -----------------------------------------------------------------------------------

@@ -159,10 +159,9 @@ static void note_past_absence(struct alert_name *name, const struct alert_times 
 // AL16: a row does not show whether an absence was behind the gateway, so only one that this agent
 // has seen begin counts.
 static bool may_have_been_behind(const struct alert_name *name, const struct alert_times *times,
-                                 const struct alert_register_view *view,
                                  const struct alert_period *absence)
 {
-    if (!view->has_gateway) {
+    if (!name->site.has_gateway) {
         return false;
     }
     if (!is_missing(name->status)) {
@@ -182,7 +181,7 @@ void alert_name_catch_up(struct alert_name *name, const struct alert_times *time
     }
     for (int i = ROW_ABSENCES - 1; i >= 0 && view->status != ALERT_MUTED; i--) {
         const struct alert_period *absence = &view->absences[i];
-        if (absence->ended_ns > since_ns && !may_have_been_behind(name, times, view, absence)) {
+        if (absence->ended_ns > since_ns && !may_have_been_behind(name, times, absence)) {
             note_past_absence(name, times, absence, view->unmuted_ns);
         }
     }
@@ -211,7 +210,7 @@ bool alert_name_is_idle(const struct alert_name *name, int64_t horizon_ns)
     if (name->status == ALERT_FORGOTTEN) {
         return true;
     }
-    if (is_missing(name->status) || name->status == ALERT_BEHIND) {
+    if (is_missing(name->status) || name->site.is_needed) {
         return false;
     }
     return name->changed_ns <= horizon_ns;

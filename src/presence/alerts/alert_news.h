@@ -50,7 +50,6 @@ struct alert_register_view {
     int64_t unmuted_ns; // the end of the name's last mute, or ALERT_LONG_AGO
     // The absences that have ended, newest first; or zeros.
     struct alert_period absences[ROW_ABSENCES];
-    bool has_gateway; // see struct alert_node
 };
 
 void alert_name_init(struct alert_name *name, const char *text);
@@ -67,7 +66,7 @@ void alert_name_catch_up(struct alert_name *name, const struct alert_times *time
 int64_t alert_horizon_ns(const struct alert_times *times, int64_t covered_ns);
 
 // Whether the name's history may be deleted, provided that it is ALERT_UNREPORTED for each
-// receiver, and that its node is idle.
+// receiver.
 bool alert_name_is_idle(const struct alert_name *name, int64_t horizon_ns);
 
 // What the messages to a receiver have last said of a name.

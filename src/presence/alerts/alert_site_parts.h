@@ -28,7 +28,7 @@ struct site_step {
 static inline struct alert_node *gateway_of(const struct alert_sites *sites,
                                             const struct alert_node *node)
 {
-    return node->has_gateway ? &sites->nodes[node->gateway] : NULL;
+    return node->memory.has_gateway ? &sites->nodes[node->gateway] : NULL;
 }
 
 // Returns when the node last showed that it can reach this agent.

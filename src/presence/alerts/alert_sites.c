@@ -16,16 +16,16 @@ void alert_site_memory_init(struct alert_site_memory *memory)
                                          .responded_ns = ALERT_LONG_AGO};
 }
 
-bool alert_node_is_idle(const struct alert_node *node)
+static bool needs_memory(const struct alert_node *node)
 {
     const struct alert_site_memory *memory = &node->memory;
     if (node->state == ALERT_NODE_OFFLINE || memory->behind > 0) {
-        return false;
+        return true;
     }
-    if (memory->is_absent && node->has_gateway) {
-        return false;
+    if (memory->is_absent && memory->has_gateway) {
+        return true;
     }
-    return memory->asked_ns == ALERT_LONG_AGO && memory->responded_ns == ALERT_LONG_AGO;
+    return memory->asked_ns != ALERT_LONG_AGO || memory->responded_ns != ALERT_LONG_AGO;
 }
 
 void site_review_soon(struct site_step *step)
@@ -102,5 +102,8 @@ struct alert_site_effects alert_sites_step(struct alert_sites *sites,
 
     gateways_decide(&step);
     neighbours_decide(&step);
+    FOR_NODES (node, sites) {
+        node->memory.is_needed = needs_memory(node);
+    }
     return step.effects;
 }

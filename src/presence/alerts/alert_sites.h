@@ -23,9 +23,12 @@ enum alert_node_state {
 // What the rules remember of a name from one step to the next. It is not stored.
 struct alert_site_memory {
     // The results of the last step:
-    bool is_behind;  // AL16: the name is offline, but its status is ALERT_BEHIND
-    bool waits;      // AL15: the name's alarm gathers for the whole gather time
-    uint32_t behind; // the number of names whose chain of gateways has this one
+    bool is_needed;   // otherwise the caller may drop this memory
+    bool has_gateway; // the label `via` has an effect
+    bool is_behind;   // AL16: the name is offline, but its status is ALERT_BEHIND
+    bool is_counted;  // the name is behind a gateway that is missing, and so in a message
+    bool waits;       // AL15: the name's alarm gathers for the whole gather time
+    uint32_t behind;  // the number of names whose chain of gateways has this one
 
     bool is_absent;      // the name is leaving, asleep or offline
     bool is_exposed;     // no gateway can explain the present absence any longer
@@ -59,7 +62,6 @@ struct alert_node {
     struct alert_site_memory memory;
 
     // Each step sets these.
-    bool has_gateway;           // the label `via` has an effect
     bool is_wanted;             // a name behind this one wants it to be asked
     int64_t dependant_heard_ns; // when a name with this gateway was last heard
 };
@@ -85,9 +87,6 @@ struct alert_site_effects {
 };
 
 void alert_site_memory_init(struct alert_site_memory *memory);
-
-// Whether the caller may drop the node's memory after a step.
-bool alert_node_is_idle(const struct alert_node *node);
 
 // Call this only while the agent has caught up, and before the names' statuses are noted. The
 // caller sets `responded_ns` in a name's memory when its response arrives.
