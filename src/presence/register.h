@@ -207,6 +207,9 @@ struct member_fields {
     enum name_reason reason; // the reason of the change at `changed_ns`; a late `left` corrects it
     int64_t changed_ns;      // when this agent observed a change that the row lacks; 0: none
     int64_t claimed_ns;      // when the row got its event claim
+
+    // The caller
+    uint16_t keepalive_s; // from the member's last announcement; 0: unknown
 };
 
 // What only a station's entry has, grouped like struct member_fields.

@@ -255,6 +255,8 @@ static void describe(struct group_register *self, const char *name)
     if (json_dumpb(details, text, REPORT_MAX_BYTES, JSON_COMPACT) > 0) {
         register_store_set_details(&self->member_store, entry, text);
     }
+    const json_int_t keepalive_s = json_integer_value(json_object_get(about, "keepalive"));
+    entry->member.keepalive_s = (uint16_t)MIN(MAX(keepalive_s, 0), UINT16_MAX);
     member_register_set_actord(&self->members, entry,
                                json_is_true(json_object_get(about, "agent")));
     member_register_set_retry(&self->members, entry,
