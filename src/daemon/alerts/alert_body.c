@@ -13,6 +13,7 @@ enum { FORGOTTEN_BYTES = 1700, MUTED_BYTES = 1750, STILL_BYTES = 1800 };
 struct survey {
     const struct alert_request *request;
     uint32_t total, excused, away, unstable, unmuted, still;
+    uint32_t behind;        // the names that are offline behind a gateway that is not missing
     uint32_t leave_pending; // of the names that the receiver misses
     struct ranking missing, gone, back, forgotten, ended, muted;
     struct alert_text text;
@@ -29,6 +30,14 @@ static json_t *names_of(const struct ranking *ranking)
     return names;
 }
 
+// AL16: no message would follow the return of a name whose gateway is not missing, so none counts
+// it.
+static bool is_excused_by_gateway(const struct survey *survey, const struct name_view *view)
+{
+    const struct alert_name *name = alert_names_find(survey->request->names, view);
+    return name != NULL && name->site.is_behind && !name->site.is_counted;
+}
+
 static void survey_name(struct survey *survey, const struct name_view *view, unsigned items)
 {
     survey->total += !name_has_ended(view);
@@ -37,7 +46,9 @@ static void survey_name(struct survey *survey, const struct name_view *view, uns
     survey->unstable += (items & ALERT_ITEMS_UNSTABLE) != 0;
     survey->unmuted += (items & ALERT_ITEM_UNMUTED) != 0;
     survey->still += (items & ALERT_ITEM_STILL) != 0;
-    if (view->is_missing) {
+    if (view->is_missing && is_excused_by_gateway(survey, view)) {
+        survey->behind++;
+    } else if (view->is_missing) {
         ranking_add(&survey->missing, view->name, view->since_ms);
     }
     if ((items & ALERT_ITEM_NEW) != 0) {
@@ -90,7 +101,7 @@ static void write_counts(struct survey *survey)
     struct alert_text *text = &survey->text;
     // A name that was dropped, that is muted and offline, or that is not back, is not there either.
     const bool are_all_there =
-        survey->forgotten.count + survey->excused + survey->leave_pending == 0;
+        survey->forgotten.count + survey->excused + survey->behind + survey->leave_pending == 0;
 
     if (missing > 0) {
         alert_text_add(text, " %" PRIu32 " of %" PRIu32 " %s missing.", missing, survey->total,
@@ -122,6 +133,10 @@ static void write_headline(struct survey *survey)
     if (survey->excused > 0) {
         alert_text_add(text, " %" PRIu32 " muted %s offline.", survey->excused,
                        survey->excused == 1 ? "name is" : "names are");
+    }
+    if (survey->behind > 0) {
+        alert_text_add(text, " %" PRIu32 " %s offline behind a gateway.", survey->behind,
+                       survey->behind == 1 ? "name is" : "names are");
     }
     if (!request->has_broker && missing > 0 && survey->total - missing - survey->excused <= 1) {
         alert_text_add(text, " %s sees nobody, and may be cut off itself.", node.text);

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 enum { DESCRIBED_MAX = 5, UNKNOWN_LENGTH = -1 };
+enum { ITEMS_MISSING = ALERT_ITEM_NEW | ALERT_ITEM_UNMUTED | ALERT_ITEM_STILL };
 
 // For how long a name was away, and why. For several names, a range and a common cause.
 struct account {
@@ -188,6 +189,10 @@ static struct alert_text describe_name(const struct sentence *sentence, const ch
     }
     const struct alert_name *name = alert_names_find(request->names, &view);
     write_account(&item, sentence->items, account_of(sentence, name, &view));
+    // AL16: the count is that of the labels, since the wills may not have arrived yet.
+    if ((sentence->items & ITEMS_MISSING) != 0 && name->site.behind > 0) {
+        alert_text_add(&item, " (%" PRIu32 " behind it)", name->site.behind);
+    }
     if ((alert_items_of(request, &view) & sentence->items & ALERT_ITEM_STAYS_AWAY) != 0) {
         const int64_t seconds = (request->times->now_ns - name->changed_ns) / NS_PER_S;
         alert_text_add(&item, " (now missing for %s)", alert_duration(seconds).text);
@@ -380,7 +385,7 @@ void alert_write_changes(struct alert_list list, struct alert_changes *changes, 
                  sentence.shared.items[i].name);
     }
     const struct ranking *others = &sentence.others;
-    const bool are_bare = (items & (ALERT_ITEM_NEW | ALERT_ITEM_UNMUTED | ALERT_ITEM_STILL)) != 0;
+    const bool are_bare = (items & ITEMS_MISSING) != 0;
     const uint32_t most = are_bare ? RANKED_MAX : DESCRIBED_MAX;
     uint32_t i = 0;
     while (i < MIN(others->count, most) &&

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The module for the event `alert`, which runs presence/alerts for each receiver.
 #include "alert_body.h"
+#include "alert_nodes.h"
 #include "alert_record.h"
 #include "alert_text.h"
 #include "base/format/exact_json.h"
@@ -59,6 +60,7 @@ struct group_alerts {
 
 struct alerts {
     struct group_alerts *groups[GROUPS_MAX]; // NULL until the group has a receiver
+    int64_t responded_ns[GROUPS_MAX];        // when this agent last responded to a question (AL15)
 };
 
 static struct receiver *first_receiver(const struct group_alerts *alerts)
@@ -83,6 +85,12 @@ static struct alert_times times_of(const struct agent_group *group)
                                 .is_interval_set = group->settings->has_alert_interval};
 }
 
+static void send_question(const struct agent_group *group, const struct alert_question *question)
+{
+    uint8_t bytes[ALERT_QUESTION_BYTES];
+    actor_tell(group->actor, bytes, alert_question_encode(question, bytes));
+}
+
 static void survey(struct group_alerts *alerts, const struct alert_times *times)
 {
     const bool was_incomplete = alerts->names.is_incomplete;
@@ -97,6 +105,10 @@ static void survey(struct group_alerts *alerts, const struct alert_times *times)
         to->has_news = false;
     }
     alerts->revision = register_revision(alerts->group);
+    const struct alert_question question = alert_nodes_survey(&alerts->names, &request);
+    if (question.count > 0) {
+        send_question(alerts->group, &question);
+    }
     alert_names_survey(&alerts->names, &request);
     alerts->review_ns = alerts->names.review_ns;
     if (alerts->names.is_incomplete && !was_incomplete) {
@@ -577,10 +589,37 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (event->type == ACTOR_EVENT_LINK_DOWN) {
         wake(alerts);
     }
-    // A member's pending leave changes no row.
-    if (event->type == ACTOR_EVENT_LEAVE && alerts != NULL) {
+    // A member's pending leave changes no row, and neither does the return that cancels it.
+    const bool is_change = event->type == ACTOR_EVENT_LEAVE || event->type == ACTOR_EVENT_JOIN;
+    if (is_change && alerts != NULL) {
         alerts->review_ns = 0;
     }
+}
+
+// AL15: an agent responds even if it has no receiver itself.
+static void on_question(struct alerts *self, const struct agent_group *group, const char *sender,
+                        const struct alert_question *question)
+{
+    const int64_t now_ns = clock_boottime_ns();
+    const uint64_t own_key = register_key(actor_link_name(group->agent->link));
+    int64_t *responded_ns = &self->responded_ns[group->number];
+    if (alert_question_needs_response(question, own_key, now_ns - *responded_ns,
+                                      group->state.gap_ns)) {
+        *responded_ns = now_ns;
+        send_question(group, &(struct alert_question){0});
+    }
+
+    struct group_alerts *alerts = alerts_of(self, group);
+    struct name_view view;
+    if (first_receiver(alerts) == NULL || !alerts->names.is_current) {
+        return;
+    }
+    // A message that has waited through a suspend does not show who is alive now.
+    if (has_missed_timer(alerts, now_ns) || !register_look_up(group, sender, &view)) {
+        return;
+    }
+    alert_nodes_receive(&alerts->names, &view, question, now_ns);
+    alerts->review_ns = 0;
 }
 
 static void on_message(void *self, struct agent_group *group, const char *sender,
@@ -588,7 +627,12 @@ static void on_message(void *self, struct agent_group *group, const char *sender
 {
     struct group_alerts *alerts = alerts_of(self, group);
     struct alert_input input = {.type = ALERT_INPUT_TELL, .sender = sender};
+    struct alert_question question;
     uint64_t key;
+    if (alert_question_decode(payload, len, &question)) {
+        on_question(self, group, sender, &question);
+        return;
+    }
     if (alerts == NULL || !alert_tell_decode(payload, len, &key, &input.tell)) {
         return;
     }

@@ -87,10 +87,10 @@ struct alert_name *alert_names_add(struct alert_names *names, const char *name)
     return record;
 }
 
-static bool is_reported(const struct alert_names *names, uint32_t index)
+bool alert_names_is_reported(const struct alert_names *names, const struct alert_name *record)
 {
     for (const struct alert_follower *at = names->followers; at != NULL; at = at->next) {
-        if (at->knowledge.reported[index] != ALERT_UNREPORTED) {
+        if (at->knowledge.reported[record - names->records] != ALERT_UNREPORTED) {
             return true;
         }
     }
@@ -101,7 +101,8 @@ static void delete_idle(struct alert_names *names, int64_t horizon_ns)
 {
     const uint32_t before = names->count;
     for (uint32_t i = 0; i < names->count;) {
-        if (!alert_name_is_idle(&names->records[i], horizon_ns) || is_reported(names, i)) {
+        const struct alert_name *record = &names->records[i];
+        if (!alert_name_is_idle(record, horizon_ns) || alert_names_is_reported(names, record)) {
             i++;
             continue;
         }
@@ -117,7 +118,10 @@ static void delete_idle(struct alert_names *names, int64_t horizon_ns)
 
 void alert_names_init(struct alert_names *names, uint64_t seed)
 {
-    *names = (struct alert_names){.seed = seed, .muted_ns = ALERT_NEVER};
+    *names = (struct alert_names){.seed = seed,
+                                  .sites.seed = seed,
+                                  .site_effects.deadline_ns = ALERT_NEVER,
+                                  .muted_ns = ALERT_NEVER};
 }
 
 void alert_names_free(struct alert_names *names)
@@ -159,8 +163,7 @@ static enum alert_status status_of_leave(const struct alert_survey *survey,
     return settings_expects(survey->group->settings, view->name) ? ALERT_MISSING : ALERT_ENDED;
 }
 
-// Whether only `leave-after` keeps the name from leaving.
-static bool is_leave_pending(const struct name_view *view)
+bool alert_is_leave_pending(const struct name_view *view)
 {
     const struct observation *observed = &view->entry->observed;
     if (view->is_station) {
@@ -173,10 +176,20 @@ static bool is_leave_pending(const struct name_view *view)
     return !observed->is_present && observed->deadline_ns != REGISTER_NEVER;
 }
 
-static enum alert_status status_of(const struct alert_survey *survey, const struct name_view *view)
+// `record` may be NULL.
+static bool is_behind(const struct alert_name *record)
+{
+    return record != NULL && record->site.is_behind;
+}
+
+static enum alert_status status_of(const struct alert_survey *survey, const struct name_view *view,
+                                   const struct alert_name *record)
 {
     if (view->is_muted) {
         return ALERT_MUTED;
+    }
+    if (is_behind(record)) {
+        return ALERT_BEHIND;
     }
     if (view->is_missing) {
         return status_of_leave(survey, view, !view->is_station && !strcmp(view->reason, "left"));
@@ -184,11 +197,10 @@ static enum alert_status status_of(const struct alert_survey *survey, const stru
     if (view->state == NAME_OFFLINE) {
         return ALERT_ENDED;
     }
-    return is_leave_pending(view) ? ALERT_LEAVE_PENDING : ALERT_PRESENT;
+    return alert_is_leave_pending(view) ? ALERT_LEAVE_PENDING : ALERT_PRESENT;
 }
 
-// A time in the future is taken as the present.
-static int64_t monotonic_ns(const struct alert_survey *survey, int64_t wall_ms)
+int64_t alert_monotonic_ns(const struct alert_survey *survey, int64_t wall_ms)
 {
     const int64_t age_ms = MIN(MAX(survey->now_ms - wall_ms, 0), ALERT_AGE_MAX_NS / NS_PER_MS);
     return survey->times->now_ns - age_ms * NS_PER_MS;
@@ -210,11 +222,12 @@ static int64_t absence_end_ms(const struct register_row *row, int index)
 }
 
 static struct alert_register_view read_past(const struct alert_survey *survey,
-                                            const struct name_view *view)
+                                            const struct name_view *view,
+                                            const struct alert_name *record)
 {
-    struct alert_register_view past = {.status = status_of(survey, view),
-                                       .since_ns = monotonic_ns(survey, view->since_ms),
-                                       .unmuted_ns = monotonic_ns(survey, view->unmuted_ms)};
+    struct alert_register_view past = {.status = status_of(survey, view, record),
+                                       .since_ns = alert_monotonic_ns(survey, view->since_ms),
+                                       .unmuted_ns = alert_monotonic_ns(survey, view->unmuted_ms)};
     for (int i = 0; i < ROW_ABSENCES && view->entry != NULL; i++) {
         const struct absence *absence = &view->entry->row.absences[i];
         const int64_t end_ms = absence_end_ms(&view->entry->row, i);
@@ -225,8 +238,8 @@ static struct alert_register_view read_past(const struct alert_survey *survey,
         const int64_t begin_ms =
             absence->missing_ms != 0 ? end_ms - absence->missing_ms : MIN(absence->left_ms, end_ms);
         past.absences[i] = (struct alert_period){
-            .began_ns = monotonic_ns(survey, begin_ms),
-            .ended_ns = monotonic_ns(survey, end_ms),
+            .began_ns = alert_monotonic_ns(survey, begin_ms),
+            .ended_ns = alert_monotonic_ns(survey, end_ms),
             .status = status_of_leave(survey, view, absence->reason == NAME_LEFT)};
     }
     return past;
@@ -239,7 +252,8 @@ static bool has_returned_since(const struct alert_survey *survey, const struct n
         return false;
     }
     const struct register_row *row = &view->entry->row;
-    return monotonic_ns(survey, MAX(absence_end_ms(row, 0), absence_end_ms(row, 1))) > since_ns;
+    return alert_monotonic_ns(survey, MAX(absence_end_ms(row, 0), absence_end_ms(row, 1))) >
+           since_ns;
 }
 
 // `recalled_ns` is the time from which on the rows may have news, or ALERT_NEVER.
@@ -260,10 +274,11 @@ static void follow(struct alert_names *names, const struct alert_survey *survey,
     }
     record->is_seen = true;
     if (is_recalling) {
-        const struct alert_register_view past = read_past(survey, view);
+        const struct alert_register_view past = read_past(survey, view, record);
         alert_name_catch_up(record, survey->times, &past, recalled_ns);
     } else {
-        alert_name_note(record, survey->times, status_of(survey, view), survey->times->now_ns);
+        alert_name_note(record, survey->times, status_of(survey, view, record),
+                        survey->times->now_ns);
     }
 }
 
@@ -272,7 +287,7 @@ static bool is_in_grace(const struct alert_survey *survey, const struct name_vie
 {
     const struct observation *observed = &view->entry->observed;
     if (!view->is_station) {
-        // A will is no sign of life, and may only be the deletion of a stale presence record.
+        // A will does not show that the member runs, and may only delete a stale presence record.
         if (view->entry->member.was_lost_unheard && !observed->is_present) {
             return true;
         }
@@ -320,7 +335,7 @@ static void count_unheard(struct alert_names *names, const struct alert_survey *
 // Rule AL14. An orderly end is no surprise, and a sleep may last for days.
 static bool may_soon_be_missing(const struct name_view *view)
 {
-    if (view->state != NAME_ONLINE || view->is_muted || !is_leave_pending(view)) {
+    if (view->state != NAME_ONLINE || view->is_muted || !alert_is_leave_pending(view)) {
         return false;
     }
     return view->entry->observed.reason != NAME_LEFT;
@@ -341,7 +356,7 @@ static void count_agent(struct alert_names *names, const struct alert_survey *su
 static void count_name(struct alert_names *names, const struct alert_survey *survey,
                        const struct name_view *view)
 {
-    if (view->is_missing) {
+    if (view->is_missing && !is_behind(alert_names_find(names, view))) {
         alert_set_add(&names->missing, view->name);
     }
     if (view->is_muted && view->muted_until_ms == 0) {
@@ -380,6 +395,10 @@ void alert_names_survey(struct alert_names *names, const struct alert_survey *su
     }
     if (!survey->is_caught_up) {
         return;
+    }
+    names->review_ns = MIN(names->review_ns, names->site_effects.deadline_ns);
+    if (names->site_effects.has_reconnecting) {
+        names->has_pending_leave = true;
     }
     for (uint32_t i = 0; i < names->count; i++) {
         struct alert_name *record = &names->records[i];

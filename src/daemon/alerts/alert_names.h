@@ -19,6 +19,8 @@ struct alert_names {
     uint32_t *slots; // twice the capacity; a record's index plus 1, by its key
     uint64_t seed;
     struct alert_follower *followers;
+    struct alert_sites sites;               // for alert_nodes.h
+    struct alert_site_effects site_effects; // of its last step
 
     // The results of the last survey:
     struct alert_set missing;
@@ -43,6 +45,12 @@ void alert_names_detach(struct alert_names *names, struct alert_follower *follow
 struct alert_name *alert_names_find(const struct alert_names *names, const struct name_view *view);
 struct alert_name *alert_names_add(struct alert_names *names, const char *name);
 
+// Whether some receiver misses the name.
+bool alert_names_is_reported(const struct alert_names *names, const struct alert_name *record);
+
+// Whether only `leave-after` keeps the name from leaving.
+bool alert_is_leave_pending(const struct name_view *view);
+
 struct alert_survey {
     const struct agent_group *group;
     const char *self;
@@ -51,6 +59,9 @@ struct alert_survey {
     int64_t covered_ns; // the earliest of all receivers
     bool is_caught_up;  // otherwise the records stay as they are
 };
+
+// Converts a time of the wall clock. One in the future is taken as the present.
+int64_t alert_monotonic_ns(const struct alert_survey *survey, int64_t wall_ms);
 
 // Walks the register once.
 void alert_names_survey(struct alert_names *names, const struct alert_survey *survey);
