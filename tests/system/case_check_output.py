@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""`actord --check` prints every setting in effect, so that users can compare hosts by it, and what follows from them."""
+"""`actord --check` prints every setting in effect, so that users can compare hosts by it, and their effects."""
 
 import re
 import secrets
