@@ -77,7 +77,8 @@ void suspend_detect(struct engine *e, struct effects *fx)
     // Even after a small delay, unread messages may be queued. The timer that ends a pause starts
     // no further one, or a busy host would pause for ever.
     if (late_ns > params_slack_ns(&e->params) && suspend->armed_ns != suspend->quiet_until_ns) {
-        suspend->quiet_until_ns = later(suspend->quiet_until_ns, e->now_ns + e->params.gap_ns / 10);
+        suspend->quiet_until_ns =
+            later(suspend->quiet_until_ns, e->now_ns + params_short_pause_ns(&e->params));
         suspend->backlog_until_ns = later(suspend->backlog_until_ns, suspend->quiet_until_ns);
     }
 }

@@ -103,6 +103,11 @@ int64_t params_slack_ns(const struct params *p)
     return p->gap_ns / 20 + p->cycle_ns / 1000;
 }
 
+int64_t params_short_pause_ns(const struct params *p)
+{
+    return p->gap_ns / 10;
+}
+
 int64_t params_lease_ns(const struct params *params, int64_t wanted_ns)
 {
     int64_t least_ns = 2 * params->gap_ns, most_ns = least_ns + 2 * params->cycle_ns;

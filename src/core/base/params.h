@@ -43,6 +43,9 @@ int params_ring_size(const struct params *params); // returns 2 to RING_MAX
 // before the end of its cycle.
 int64_t params_slack_ns(const struct params *params);
 
+// Returns how long a node pauses after a timer that is late by more than the slack (rule J4).
+int64_t params_short_pause_ns(const struct params *params);
+
 // Clamps a requested lease: at least 2 gaps, at most 2 cycles + 2 gaps (rule L1). 0 selects the
 // longest lease.
 int64_t params_lease_ns(const struct params *params, int64_t wanted_ns);

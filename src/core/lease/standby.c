@@ -184,8 +184,14 @@ static int64_t succession_delay_ns(const struct engine *e)
     if (!is_eligible(e)) {
         return e->params.gap_ns;
     }
-    int64_t at_ns = lease_waits_others_end_ns(e);
-    return later(later(at_ns, e->suspend.quiet_until_ns), e->now_ns) - e->now_ns;
+
+    int64_t at_ns = later(lease_waits_others_end_ns(e), e->now_ns);
+    // A response is sent from a timer, so on a busy host each one falls into a short pause (rule
+    // J4). If that counted, such a host could never confirm a hand-over.
+    if (e->suspend.quiet_until_ns > e->now_ns + params_short_pause_ns(&e->params)) {
+        at_ns = later(at_ns, e->suspend.quiet_until_ns);
+    }
+    return at_ns - e->now_ns;
 }
 
 // Sends a `release` that quotes the leader's last message. It confirms a heartbeat or declines a
