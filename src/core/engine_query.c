@@ -4,6 +4,7 @@
 #include "core/base/predicates.h"
 #include "core/election/handover.h"
 #include "core/election/own_turn.h"
+#include "core/lease/candidates.h"
 #include "core/lease/lease_waits.h"
 #include "core/lease/standby.h"
 #include "core/membership/doubt.h"
@@ -38,6 +39,12 @@ bool engine_awaits_silent_leader(const struct engine *e)
 bool engine_list_fits(const struct engine *e, struct name publisher)
 {
     return roster_fits(e, publisher);
+}
+
+bool engine_has_asked(const struct engine *e, struct name node)
+{
+    node_id id = name_is_none(node) ? NODE_UNKNOWN : nodes_find(&e->nodes, node);
+    return id != NODE_UNKNOWN && has_requested_role(e, id);
 }
 
 int64_t engine_lease_ns(const struct engine *e)

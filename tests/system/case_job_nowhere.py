@@ -148,7 +148,7 @@ def status_of(agent: Node) -> dict[str, Any]:
 
 @case(seconds=120, timing=DEFAULTS)
 def minimal_agent_leads_once_it_has_a_runner(world: World) -> None:
-    """Without a job the group is ok, and has no leader. Cron is told of a run that is skipped for lack of one."""
+    """Without a job the group is ok, and has no leader. The first cron run elects one, unless its host has `never`."""
     world.start_broker()
     agent, explicit = start_agent(world, "x", *MINIMAL), start_agent(world, "y", *MINIMAL, "--never")
     start_agent(world, "z", *MINIMAL, "--on", "*=true", "--health", "true", "--prefer", "5")
@@ -159,10 +159,10 @@ def minimal_agent_leads_once_it_has_a_runner(world: World) -> None:
     check(not any(host["able"] for host in status["hosts"]), status["hosts"])
     check(not world.events("steady"), "an agent without a job leads")
 
-    for asked in (explicit, agent):
-        once = ctl(asked, "run", "--no-wait", "true")
-        check(once.returncode == 75 and "skipped, because the group has no steady leader" in once.stderr, once)
-    world.await_event("steady", 5, node=agent)
+    once = ctl(explicit, "run", "--no-wait", "--timeout", "600", "true")
+    check(once.returncode == 75 and "skipped, because the group has no steady leader" in once.stderr, once)
+    once = ctl(agent, "run", "--no-wait", "echo", "ran")
+    check((once.returncode, once.stdout, once.stderr) == (0, "ran\n", ""), once)
     world.await_event("steady-ping", 5, node=explicit)
     status = status_of(agent)
     check(not status["implied_never"] and status["uses"]["steady"], status)
@@ -198,12 +198,13 @@ def first_cron_run_is_not_lost_if_the_standby_is_early(world: World) -> None:
 
 @case(seconds=180, timing=DEFAULTS)
 def cron_host_gets_the_role_from_a_leader_without_a_job(world: World) -> None:
-    """A further skipped run does not postpone that."""
+    """The role moves at the first run that comes 90 s after the first, and never between two runs."""
     _, standby = start_leader_and_standby(world)
     check(run_once(standby) == 75, "the standby has run the job")
     wait_until(now() + 60)
     check(run_once(standby) == 75, "the role has moved too early")
-    world.await_event("steady", 35, node=standby)
+    wait_until(now() + 60)
+    check(not world.events("unsteady"), "the role has moved between two runs")
     check(run_once(standby) == 0, "the job has run nowhere")
 
 

@@ -140,6 +140,15 @@ TEST(tell_is_sent_on_the_second_channel)
     ck_assert_mem_eq(m.data, "hello", 5);
 }
 
+TEST(claim_of_an_agent_reaches_no_program)
+{
+    bring_link_up();
+    receive_tell("g/@", "b", 1, "about?steady");
+    ck_assert_int_eq(received_count, 0);
+    receive_hello("g/@", "b", 1);
+    ck_assert_int_eq(received_count, 1);
+}
+
 TEST(tell_fails_while_the_link_is_down)
 {
     ck_assert_int_eq(actor_tell(actor, "hello", 5), ACTOR_ESTATE);

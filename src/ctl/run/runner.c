@@ -78,7 +78,8 @@ struct runner {
     int pause_ms;                         // the last pause before a restart; 0: none
     int stop_signal; // the first signal, if no command ran when this process left; else 0
     bool must_restart;
-    bool lacks_leader; // the agent's state names no steady leader
+    bool lacks_leader; // the agent knows no steady leader
+    bool awaits_role;  // the agent lets this run wait despite `never_waits` (rule L13)
     bool has_ended;
     int status;
 };
@@ -192,19 +193,27 @@ static void enforce_deadline(struct runner *runner, bool polls)
     timer_set_at(runner->timer_fd, polls ? MIN(next_ns, now_ns + READY_POLL_NS) : next_ns);
 }
 
+// Cron mails any output, so a standby exits silently unless the command runs nowhere.
+static void skip_run(struct runner *runner)
+{
+    if (runner->settings->kind == ROLE_STEADY && runner->lacks_leader) {
+        stop_and_exit(runner, RUN_NOT_LEADER,
+                      "the command is skipped, because the group has no steady leader at "
+                      "present; if that lasts, see `actorctl check`");
+    } else {
+        stop_and_exit(runner, RUN_NOT_LEADER, NULL);
+    }
+}
+
 static void limit_waiting(struct runner *runner)
 {
     const struct run_settings *settings = runner->settings;
-    int64_t end_ns = runner->idle_ns + settings->timeout_ns;
-    if (settings->never_waits && runner->has_response && !runner->role.is_held) {
-        // Cron mails any output, so a standby exits silently unless the command runs nowhere.
-        if (settings->kind == ROLE_STEADY && runner->lacks_leader) {
-            stop_and_exit(runner, RUN_NOT_LEADER,
-                          "the command is skipped, because the group has no steady leader at "
-                          "present; if that lasts, see `actorctl check`");
-        } else {
-            stop_and_exit(runner, RUN_NOT_LEADER, NULL);
-        }
+    int64_t end_ns =
+        runner->idle_ns + (runner->awaits_role ? settings->election_ns : settings->timeout_ns);
+    bool may_wait = runner->awaits_role && clock_boottime_ns() < end_ns;
+    bool lacks_role = runner->has_response && !runner->role.is_held;
+    if (settings->never_waits && lacks_role && !may_wait) {
+        skip_run(runner);
     } else if (settings->timeout_ns == 0) {
         return;
     } else if (clock_boottime_ns() < end_ns) {
@@ -297,6 +306,27 @@ static void handle_refusal(struct runner *runner, const char *cause)
     stop_and_exit(runner, RUN_ERROR, text);
 }
 
+// Decides at each event whether a run of --no-wait is skipped. A `steady` that is read together
+// with that event must not start the command, because another host may have run it in between.
+static void follow_wait(struct runner *runner, const json_t *event)
+{
+    bool is_over = is_event(event, "state") || is_event(event, "unsteady");
+    if (is_event(event, "wait")) {
+        runner->awaits_role = true;
+    } else if (is_event(event, "skip") && runner->awaits_role) {
+        runner->lacks_leader = json_is_null(json_object_get(event, "leader"));
+        runner->awaits_role = false;
+        is_over = true;
+    } else if (runner->role.is_held) {
+        runner->awaits_role = false;
+    }
+
+    bool may_run = runner->awaits_role || runner->role.is_held || runner->control.is_running;
+    if (is_over && !may_run) {
+        skip_run(runner);
+    }
+}
+
 // Handles an event from the agent. A command is stopped immediately, but is started only after all
 // pending events are read, because a later event may revoke the leadership or lock.
 static void on_event(void *context, const json_t *event)
@@ -327,6 +357,9 @@ static void on_event(void *context, const json_t *event)
     runner->control.is_restarting |= is_event(event, "restart");
     role_event(&runner->role, event, now_ns);
     runner_registration_event(&runner->registration, event);
+    if (runner->settings->never_waits && runner->role.kind == ROLE_STEADY) {
+        follow_wait(runner, event);
+    }
     if (runner->role.kind == ROLE_LOCK && is_event(event, "unlock")) {
         handle_unlock(runner, event);
     }
@@ -342,6 +375,11 @@ static void handle_disconnect(struct runner *runner)
 {
     if (runner->role.kind == ROLE_LOCK && runner->role.is_held) {
         stop_and_exit(runner, RUN_NO_LOCK, "the lock is lost: the agent has closed the connection");
+    }
+    // Another host may lead and run the command before this process has reconnected.
+    if (runner->awaits_role) {
+        stop_and_exit(runner, RUN_NO_AGENT,
+                      "the command is skipped, because the agent has closed the connection");
     }
     runner->has_response = false;
     runner_registration_disconnect(&runner->registration);

@@ -20,6 +20,7 @@ struct run_settings {
     int64_t gap_ns;       // ROLE_LOCK only: the gap, which lock events omit
     int64_t grace_ns;     // time from SIGTERM to SIGKILL; negative: the default
     int64_t timeout_ns;   // how long to wait for leadership or the lock; 0: indefinitely
+    int64_t election_ns;  // replaces that if the agent lets a run with `never_waits` wait
     bool never_waits;     // run the task once if the node leads or has the lock now, else exit
     bool is_address;      // the task holds addresses, and has a `view`
     bool is_confined;     // the task has only processes and addresses, or reports its resources

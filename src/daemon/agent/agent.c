@@ -50,7 +50,7 @@ int agent_group_away(struct agent_group *group, int64_t away_ns)
     return actor_away(group->actor, away_ns);
 }
 
-static bool is_barred_from_leading(const struct agent_group *group)
+bool agent_group_is_barred(const struct agent_group *group)
 {
     return group->settings->never_leads ||
            actor_config_non_voter(group->settings->config, group->agent->settings->link) != NULL;
@@ -58,7 +58,7 @@ static bool is_barred_from_leading(const struct agent_group *group)
 
 static bool has_job_of_runner(const struct agent_group *group)
 {
-    return group->departure.has_had_runner && group->request_ns == 0;
+    return group->departure.has_had_runner && !group->defers_request;
 }
 
 bool agent_group_is_never_implied(const struct agent_group *group)
@@ -74,7 +74,7 @@ bool agent_group_has_never(const struct agent_group *group)
 
 bool agent_group_never_leads(const struct agent_group *group)
 {
-    return is_barred_from_leading(group) || agent_group_is_never_implied(group);
+    return agent_group_is_barred(group) || agent_group_is_never_implied(group);
 }
 
 const struct health_check *agent_group_failing_check(const struct agent_group *group)
@@ -139,7 +139,7 @@ void agent_group_set_disabled(struct agent_group *group, enum disable_reason rea
 
 static bool asks_for_role(const struct agent_group *group)
 {
-    if (is_barred_from_leading(group)) {
+    if (agent_group_is_barred(group)) {
         return false;
     }
     return has_job_of_runner(group) || settings_has_job(group->agent->settings, group->settings);
@@ -147,11 +147,16 @@ static bool asks_for_role(const struct agent_group *group)
 
 bool agent_group_has_job(const struct agent_group *group)
 {
-    if (is_barred_from_leading(group)) {
+    if (agent_group_is_barred(group)) {
         return false;
     }
     return has_job_of_runner(group) ||
            settings_has_explicit_job(group->agent->settings, group->settings);
+}
+
+bool agent_group_has_asked(const struct agent_group *group, const char *node)
+{
+    return group_has_asked(group->actor, node);
 }
 
 static enum turn_need turn_need_of(const struct agent_group *group)

@@ -34,6 +34,8 @@ bool agent_group_is_never_implied(const struct agent_group *group);
 bool agent_group_has_never(const struct agent_group *group);
 // Whether this node has `never`, or is missing from the voters.
 bool agent_group_never_leads(const struct agent_group *group);
+// The same, but a `never` that is only implied does not count.
+bool agent_group_is_barred(const struct agent_group *group);
 // Returns a health check that fails, preferably a required one, or NULL.
 const struct health_check *agent_group_failing_check(const struct agent_group *group);
 // Returns the name of the steady leader, or NULL if there is none or its lease has ended.
@@ -42,6 +44,9 @@ const char *agent_group_steady_leader(const struct agent_group *group);
 // Whether this agent is certainly a host of the group's job. One with only a hook on `*` asks for
 // the steady role too, but may merely log the events of a job that has another lease.
 bool agent_group_has_job(const struct agent_group *group);
+
+// Whether another node has asked for the steady role (rule L2).
+bool agent_group_has_asked(const struct agent_group *group, const char *node);
 
 // Whether the operator has paused the group's service.
 bool agent_group_is_paused(const struct agent_group *group);

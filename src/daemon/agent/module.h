@@ -46,7 +46,7 @@ struct agent_group {
     struct departure departure;
     int64_t back_by_ns;    // the end of the absence that this node has announced
     int64_t hooks_stop_ns; // how long the hooks could take when the role last ended
-    int64_t request_ns;    // until then, a skipped `run --no-wait` counts as no job; 0: no delay
+    bool defers_request;   // its cron runs do not count as a job yet (service/rules/cron.h)
     int held_shards;       // shards on which work runs here, or has yet to stop
 };
 

@@ -72,6 +72,10 @@ static bool receive_announcement(struct actor *actor, const char *sender,
     snprintf(about, sizeof about, "%.*s", (int)(message->data_len - prefix_len),
              (const char *)message->data + prefix_len);
     if (about[0] == '?') {
+        // A request that names no node is a message between agents, which programs must not get.
+        if (about[1] != '/' && link->config.is_agent) {
+            return false;
+        }
         char own[NAME_MAX_BYTES + 3];
         snprintf(own, sizeof own, "/%s/", link->config.name);
         if (strstr(about, own) != NULL) {

@@ -22,6 +22,9 @@ struct python_status {
 
 struct python_status group_python_status(const struct actor *actor);
 
+// Whether another node has asked for the steady role (rule L2).
+bool group_has_asked(const struct actor *actor, const char *node);
+
 // Sets whether this node takes each turn twice, so that an unknown Python node sends a beacon.
 void group_seek_python(struct actor *actor, bool seeks);
 

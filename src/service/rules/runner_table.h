@@ -56,7 +56,7 @@ struct runner_entry {
     char name[RUNNER_NAME_MAX + 1]; // UTF-8; "": none
     char group[65];
     int64_t grace_ns;  // time for the command to stop; negative: the default
-    bool is_once;      // `actorctl run --no-wait`, which never causes a change of leader
+    bool is_once;      // `actorctl run --no-wait`, which is no part of the service (cron.h)
     bool is_prompt;    // it reports its start within one gap instead of two
     bool is_confined;  // nothing of its command acts while its processes are frozen
     bool takes_orders; // it knows the events `pause` and `restart`

@@ -14,6 +14,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+// How long `run --no-wait` waits for an election. That takes up to 25 s at the longest default
+// lease.
+enum { ELECTION_TIMEOUT_S = 30 };
+
 static int run_for_shards(const struct agent *agent, const struct args *args,
                           const struct run_settings *settings)
 {
@@ -70,6 +74,7 @@ int cmd_run(const struct agent *agent, const struct args *args)
 {
     double timeout_s = args->timeout_s == 0 && args->never_waits ? (double)RUN_RESPONSE_TIMEOUT_S
                                                                  : args->timeout_s;
+    double election_s = args->timeout_s > 0 ? args->timeout_s : (double)ELECTION_TIMEOUT_S;
     const char *slash = strrchr(args->arguments[0], '/');
     struct run_settings settings = {.kind = args->is_turn ? ROLE_TURN : ROLE_STEADY,
                                     .command = "run",
@@ -77,6 +82,7 @@ int cmd_run(const struct agent *agent, const struct args *args)
                                     .group = args->group,
                                     .grace_ns = args->grace_ns,
                                     .timeout_ns = run_ns_of(timeout_s),
+                                    .election_ns = run_ns_of(election_s),
                                     .never_waits = args->never_waits,
                                     .is_confined = true,
                                     .ends_by_signal = true,
