@@ -5,6 +5,7 @@ import signal
 import subprocess
 from typing import Any
 
+from case_authorities import with_mounts
 from case_sensor import MINIMAL
 from cases import case
 from clock import check, check_duration, deadline, now, wait_until
@@ -21,11 +22,10 @@ COMPETES = (*MINIMAL, "--never=false")
 class Run:
     """One firing of the cron line."""
 
-    def __init__(self, world: World, agent: Node, *options: str, **how: Any) -> None:
-        program = how.pop("program", ACTORCTL)
+    def __init__(self, world: World, agent: Node, *options: str) -> None:
         self.process = subprocess.Popen(
-            [program, "-s", agent.socket, "run", "--no-wait", *options, "--", "echo", "ran"],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **how)
+            [ACTORCTL, "-s", agent.socket, "run", "--no-wait", *options, "--", "echo", "ran"],
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         world.stack.callback(self.process.wait)
         world.stack.callback(self.process.kill)
 
@@ -140,8 +140,7 @@ def standby_does_not_wait_beside_a_leader_with_the_job(world: World) -> None:
     world.start_broker()
     leader, standby = start_pair(world, *COMPETES)
     Run(world, leader).expect(RAN)
-    run = Run(world, standby)
-    run.expect(STANDBY, 0.5)
+    Run(world, standby).expect(STANDBY)
 
 
 @case(seconds=150, timing=DEFAULTS)
@@ -158,3 +157,30 @@ def claim_does_not_repeat_the_run_of_a_leader_that_is_cut_off(world: World) -> N
     status, output = run.result(1)
     check(status == 75, f"the job has run twice: {output}")
     proxy.heal()
+
+
+@case(seconds=30, timing=DEFAULTS)
+def runs_exclude_each_other_only_on_one_agent(world: World) -> None:
+    """All runs share a network and have the same words, and each has a mount namespace of its own."""
+    world.start_broker()
+    sockets, log = world.dir / "run", world.dir / "log"
+    sockets.mkdir()
+    log.touch()
+    for name in "ab":
+        (world.dir / name).mkdir()
+        agent = world.node(name, "--listen", str(world.dir / name / "agent.sock"), groups=(name,))
+        world.await_event("steady", 15, node=agent)
+
+    def start(host: str) -> subprocess.Popen[str]:
+        words = ["-s", str(sockets / "agent.sock"), "run", "--no-wait", "sh", "-c", f"echo >>{log}; exec sleep 600"]
+        run = subprocess.Popen([*with_mounts((world.dir / host, str(sockets))), ACTORCTL, *words],
+                               stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+        world.stack.callback(run.communicate)
+        world.stack.callback(run.terminate)
+        return run
+
+    for count, host in enumerate("ab", 1):
+        start(host)
+        world.wait(f"the job on {host}", 3, lambda count=count: log.stat().st_size == count)
+    again = start("a")
+    check(again.wait(deadline(1)) == 75 and log.stat().st_size == 2, "two runs overlap on one host")

@@ -90,14 +90,23 @@ void orphan_await(void)
     }
 }
 
-// Hashes the working directory and the environment, in any order. The result is short because all
-// users can read it, and variables may be secret.
-static uint32_t hash_surroundings(void)
+// Returns the same for each path to one file, and for all that name none.
+static uint64_t hash_file(const char *path)
+{
+    struct stat file = {0};
+    stat(path, &file);
+    return murmur_mix(murmur_mix(file.st_dev) + file.st_ino);
+}
+
+// Hashes the agent's socket, the working directory and the environment, in any order. The result is
+// short because all users can read it, and variables may be secret.
+//
+// Containers that share a network share the abstract names too, and differ in their agents. The
+// mount namespace would also separate the runs of one host if each gets a sandbox of its own.
+static uint32_t hash_surroundings(const char *endpoint)
 {
     static const char session[] = "XDG_SESSION_ID="; // differs in each run of cron
-    struct stat directory = {0};
-    stat(".", &directory);
-    uint64_t sum = murmur_mix(murmur_mix(directory.st_dev) + directory.st_ino);
+    uint64_t sum = murmur_mix(hash_file(endpoint)) + hash_file(".");
     for (char **variable = environ; *variable != NULL; variable++) {
         if (strncmp(*variable, session, strlen(session)) != 0) {
             sum += murmur_mix(fnv1a_text(*variable));
@@ -120,11 +129,11 @@ static void warn_of_unclaimed_run(const struct sockaddr_un *address, int error)
             address->sun_path + 1, cause);
 }
 
-bool orphan_claim_run(int *claim)
+bool orphan_claim_run(const char *endpoint, int *claim)
 {
     enum { ATTEMPTS = 3, PAUSE_MS = 10 }; // the other run may be about to listen, or just ending
     char purpose[16];
-    snprintf(purpose, sizeof purpose, "run%08" PRIx32, hash_surroundings());
+    snprintf(purpose, sizeof purpose, "run%08" PRIx32, hash_surroundings(endpoint));
     const struct sockaddr_un address = address_of_command_line(purpose);
     int fd = -1;
     for (int i = 0; i < ATTEMPTS; i++) {

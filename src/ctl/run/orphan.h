@@ -13,10 +13,10 @@ void orphan_announce(void);
 // Waits until such a supervisor of the same user has exited, if there is one.
 void orphan_await(void);
 
-// Returns false, with a message, while a run with the same user, words, directory and environment
-// lasts. Otherwise `claim` receives a descriptor that marks this run while it is open, or -1 with
-// a warning.
-bool orphan_claim_run(int *claim);
+// Returns false, with a message, while a run with the same agent, user, words, directory and
+// environment lasts. Otherwise `claim` receives a descriptor that marks this run while it is open,
+// or -1 with a warning. `endpoint` is the agent's.
+bool orphan_claim_run(const char *endpoint, int *claim);
 
 // Call now and then, so that the connections of skipped runs do not fill the claim's backlog.
 void orphan_tend_claim(int claim);

@@ -721,7 +721,7 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
     if (settings->kind != ROLE_LOCK) { // the agent holds a lock until its command is dead
         orphan_await();
     }
-    if (settings->never_waits && !orphan_claim_run(&runner.claim)) {
+    if (settings->never_waits && !orphan_claim_run(agent->endpoint, &runner.claim)) {
         return RUN_NOT_LEADER;
     }
     prctl(PR_SET_CHILD_SUBREAPER, 1);
