@@ -119,7 +119,8 @@ def manual_run_and_cron(world: World) -> None:
         stop = f"echo stop {host.name} >>{log}; exit"
         host.install("gateway", f"trap '{stop}' TERM; echo start {host.name} >>{log}; sleep 60 & wait")
         host.start_agent()
-    leader = await_leader(world, hosts, "backup")
+        world.await_event("link-up", 5, node=host.agent)
+    leader = hosts[0]  # the first run elects its host
     path, _, command = manual.cron_job("service-cron")
     for host in hosts:
         done = host.attempt(f"PATH={path}; {command}")
