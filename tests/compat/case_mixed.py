@@ -8,6 +8,7 @@ from functools import partial
 
 import api
 from bridge import reasons, start_site
+from case_cron import RAN, STANDBY, Run, start_pair
 from case_udp import start_lan
 from cases import case
 from clock import check, now, wait_until
@@ -232,7 +233,24 @@ def mixed_switch_to_hold(world: World) -> None:
     await_pair()
 
 
+def mixed_cron(world: World) -> None:
+    """An idle leader of the previous release gives way to a cron run, and one that has run the job does not."""
+    for has_crontab in (False, True):
+        inner = world.inner()
+        inner.start_broker()
+        leader, standby = start_pair(inner, program=previous_actord())
+        if has_crontab:
+            Run(inner, leader).expect(RAN)
+        run = Run(inner, standby)
+        if has_crontab:
+            leader.terminate()
+        status, output = run.result(5)
+        check(status == STANDBY[0] if has_crontab else (status, output) == RAN, (status, output))
+        inner.close()
+
+
 if os.environ.get("MIXED") == "yes":
+    case(seconds=250, timing=DEFAULTS)(mixed_cron)
     case(seconds=1500, timing=DEFAULTS, slack=0.02)(mixed_switch_to_hold)
     for function in (mixed_silence_on_udp, mixed_silence_on_mqtt):
         case(seconds=200, timing=STEADY)(function)
