@@ -25,7 +25,6 @@ HOURS, ALERT_HOURS = int(os.environ.get("FLEET_HOURS", "2")), int(os.environ.get
 AT_ONCE = 2
 SWEEP = 7  # mosquitto looks for expired keepalives only this often
 LEAVE_AFTER, ALERT_WAIT, ALERT_INTERVAL = 30, 30, 6 * MINUTE
-RECONNECTING = 35  # doc/events.md: after a restart of the broker, the topic waits for about half a minute
 ASKING = 43  # doc/alerts.md: an agent that did not send the last message first asks the others
 
 
@@ -56,7 +55,7 @@ def expect_within(subscriber, kind, hosts, since, earliest, latest):
 def time_after_broker_restart(profile):
     page = (ROOT / "doc/how-it-works.md").read_text()
     found = re.search(r"down \| defaults \| (?P<defaults>\d+) s after.*\n\| \| `minimal` \| (?P<minimal>\d+) s", page)
-    return max(RECONNECTING, int(found[profile]))
+    return int(found[profile])
 
 
 def play_members(world, profile, keepalive, *blocks, when_running=""):

@@ -774,7 +774,7 @@ struct alert_effects alert_sender_step(struct alert_sender *sender, const struct
 // --- The format ----------------------------------------------------------------------------------
 
 static const char request_prefix[] = "alert?", receipt_prefix[] = "alert!";
-static const char notice_prefix[] = "alert="; // release 0.14.0 ignores it
+static const char notice_prefix[] = "alert="; // an agent that does not know it ignores it
 
 enum { AT_FLAGS = 6, AT_RECEIVER = 7, AT_HASH = 15, AT_COUNT = 23, AT_AGE = 27, AT_LEAD = 33 };
 enum { FLAG_SENDER_ROLE = 1, FLAG_STATIONS = 2, FLAG_FAILED = 4 };

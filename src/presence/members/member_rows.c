@@ -469,7 +469,7 @@ static bool is_silent_by_row(const struct register_row *own, const struct regist
 // Rule R3: whether another agent's row has a better `leave-after` than the entry's own.
 static bool takes_leave_after(const struct register_entry *entry, const struct register_row *other)
 {
-    // The sender has missed the announcement, or is of release 0.14.0.
+    // The sender has missed the announcement, or does not exchange this field.
     if (!other->has_leave_after) {
         return false;
     }
