@@ -501,6 +501,18 @@ TEST(name_that_stays_missing_is_new_a_gather_time_after_the_first_return)
     ck_assert_str_eq(deliver(), "g: 2 of 5 are missing. New: other, pump.");
 }
 
+TEST(gather_time_begins_at_a_return_that_changes_no_row, .loops = 5)
+{
+    add_site();
+    cut_site();
+    make_leave_pending(gateway);
+    leave(pump);
+    RUN_QUIETLY(300 + _i);
+    join(gateway);
+    has_changed = false;
+    ck_assert_int_eq(run(HOUR), GATHER);
+}
+
 TEST(reported_name_is_not_new_after_the_next_break)
 {
     add_site();

@@ -49,7 +49,9 @@ static void note_absence(struct alert_node *node, int64_t now_ns)
     if (is_absent && !memory->is_absent) {
         memory->absent_ns = node->began_ns;
     } else if (!is_absent && memory->is_absent) {
-        note_return(memory, memory->absent_ns, now_ns);
+        // The report that has ended the absence may be some seconds older than this step.
+        const bool has_report = node->heard_ns > memory->absent_ns;
+        note_return(memory, memory->absent_ns, has_report ? node->heard_ns : now_ns);
     } else if (!is_absent) {
         note_return(memory, node->returned_ns, node->returned_ns);
     }
