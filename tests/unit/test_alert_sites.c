@@ -504,6 +504,9 @@ TEST(name_that_stays_missing_is_new_a_gather_time_after_the_first_return)
 TEST(gather_time_begins_at_a_return_that_changes_no_row, .loops = 5)
 {
     add_site();
+    leave(add_host("other", "")); // without a missing name, AL14 surveys in each second
+    ck_assert_int_eq(run(HOUR), WAIT);
+    deliver();
     cut_site();
     make_leave_pending(gateway);
     leave(pump);
@@ -522,6 +525,7 @@ TEST(reported_name_is_not_new_after_the_next_break)
     deliver();
     make_leave_pending(gateway);
     RUN_QUIETLY(300);
+    ck_assert_str_eq(deliver(), "g: 1 of 4 is missing. Still missing: pump.");
     join(gateway);
     assert_no_news();
 }
@@ -573,6 +577,24 @@ TEST(death_behind_a_living_gateway_is_told_as_usual)
     RUN_QUIETLY(10);
     set_state(gateway, NAME_ASLEEP);
     ck_assert_int_eq(run(HOUR), WAIT - 10);
+}
+
+TEST(later_return_of_the_gateway_delays_no_alarm, .loops = 2)
+{
+    if (_i == 0) {
+        add_site();
+        leave(pump);
+    } else {
+        shut_down_site();
+        join(gateway);
+        join(host);
+        RUN_QUIETLY(GATHER - WAIT);
+    }
+    RUN_QUIETLY(10);
+    make_leave_pending(gateway);
+    RUN_QUIETLY(10);
+    join(gateway);
+    ck_assert_int_eq(run(HOUR), WAIT - 20);
 }
 
 TEST(living_host_with_the_label_disproves_it)
@@ -644,6 +666,17 @@ TEST(restarted_agent_finds_the_site_behind_its_gateway)
     stop_agent();
     start_agent();
     assert_no_news();
+}
+
+TEST(restarted_agent_finds_the_gateways_return_in_its_row)
+{
+    shut_down_site();
+    stop_agent();
+    join(gateway);
+    gateway->entry.row.reason = NAME_RETURNED;
+    now += 60;
+    start_agent();
+    ck_assert_int_eq(run(HOUR), GATHER - 60);
 }
 
 TEST(absence_in_the_rows_is_news_only_without_a_gateway)
