@@ -5,13 +5,15 @@ import secrets
 import signal
 
 import api
+from case_alerts import await_names
 from case_serf import start_agents
 from case_udp import start_lan
 from cases import SERF, case
-from clock import check
+from clock import check, now
 from follow_program import calls_of, start_observer
 from station_reports import report, start_keeper
 from subscriber import Subscriber, stored_agent
+from webhook_server import Webhook
 from world import TOLERANT, World
 
 OWN = 20  # seconds
@@ -124,3 +126,24 @@ def no_sleep_is_presumed_for_a_gateway(world: World) -> None:
     topic.expect("leave", "xy", 30)
     names = api.ask(agent.socket, "/v1/groups/g/names")[1]["names"]
     check([row["state"] for row in names if row["name"] == "z"] == ["asleep"], names)
+
+
+@case(seconds=150, timing=TOLERANT, long_lease=True)
+def flaky_host_reports_the_brokers_death_last(world: World) -> None:
+    """The two agents with the shorter value say that they are blind. The last sender does so after its own time."""
+    world.start_broker()
+    chat = Webhook(world)
+    options = "--alert-wait=5", f"--on=alert={chat.url}"
+    stored_agent(world, "a", "--leave-after=100", *options)
+    await_names(world, lambda: chat.taken, [])
+    for name in "bc":
+        await_waits(world, stored_agent(world, name, *options), {"a": 100})
+    world.wait("the receipts", 60, lambda: all((world.dir / f"{name}/g+{name}.alerts").exists() for name in "bc"))
+
+    def blind():
+        return {body["node"] for body in list(chat.taken) if body.get("blind")}
+
+    killed = world.broker.kill()
+    world.wait("the alarms of b and c", 10, lambda: blind() >= {"b", "c"})
+    world.wait("the alarm of a", 100, lambda: "a" in blind())
+    check(now() >= killed + 100, f"a has reported after {now() - killed:.0f} s")

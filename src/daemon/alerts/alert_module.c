@@ -285,7 +285,8 @@ static int64_t step(struct receiver *to, const struct alert_times *times, struct
                                       .is_muted = register_is_muted(group, self),
                                       .has_pending_leave = names->has_pending_leave,
                                       .station_agents = names->station_agents,
-                                      .agents_before = names->agents_before,
+                                      .agents_before = blind_order_rank(&names->blind_order),
+                                      .blind_delay_ns = blind_order_delay_ns(&names->blind_order),
                                       .missing = names->missing,
                                       .news = to->news};
     const struct alert_delivery before = to->sender.last;

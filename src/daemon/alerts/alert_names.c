@@ -347,9 +347,13 @@ static void count_agent(struct alert_names *names, const struct alert_survey *su
     const bool is_station_agent = (view->entry->row.traits & TRAIT_STATIONS) != 0;
     const int order = strcmp(view->name, survey->self);
     names->sees_station_agent |= is_station_agent;
-    if (order != 0 && !view->is_muted) {
-        names->station_agents += is_station_agent;
-        names->agents_before += order < 0 && view->entry->row.is_actord;
+    if (order == 0 || view->is_muted) {
+        return;
+    }
+
+    names->station_agents += is_station_agent;
+    if (view->entry->row.is_actord) {
+        blind_order_add(&names->blind_order, order < 0, row_leave_after_ns(&view->entry->row, -1));
     }
 }
 
@@ -380,7 +384,10 @@ void alert_names_survey(struct alert_names *names, const struct alert_survey *su
     struct name_view view;
     names->missing = (struct alert_set){.has_stations = register_has_stations(survey->group)};
     names->muted_ns = names->review_ns = ALERT_NEVER;
-    names->station_agents = names->agents_before = 0;
+    names->station_agents = 0;
+    // An announcement has whole milliseconds.
+    const int64_t leave_after_ms = MAX(survey->group->settings->leave_after_ns, 0) / NS_PER_MS;
+    names->blind_order = (struct blind_order){.leave_after_ns = leave_after_ms * NS_PER_MS};
     names->sees_station_agent = names->has_pending_leave = names->is_incomplete = false;
     names->is_current = survey->is_caught_up;
     for (struct name_cursor at = {0}; register_walk(survey->group, &at, &view);) {

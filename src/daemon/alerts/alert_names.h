@@ -6,6 +6,7 @@
 
 #include "daemon/register/register_query.h"
 #include "presence/alerts/alert_news.h"
+#include "presence/alerts/blind_order.h"
 
 // A receiver's view of the records, whose `reported` has the capacity of the table.
 struct alert_follower {
@@ -24,7 +25,8 @@ struct alert_names {
 
     // The results of the last survey:
     struct alert_set missing;
-    uint32_t station_agents, agents_before; // see struct alert_facts for these four
+    struct blind_order blind_order;
+    uint32_t station_agents; // see struct alert_facts for these three
     bool sees_station_agent, has_pending_leave;
     bool is_current;    // the records were brought up to date
     bool is_incomplete; // memory for a record was lacking

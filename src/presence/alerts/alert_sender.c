@@ -543,15 +543,20 @@ static void note_blindness(struct alert_sender *s, const struct alert_facts *fac
 }
 
 // AL7: blind agents cannot agree on a sender, so each decides by what it knew before.
+static bool is_first_when_blind(const struct alert_facts *facts)
+{
+    if (facts->missing.has_stations) {
+        return true;
+    }
+    return facts->station_agents == 0 && facts->agents_before < BLIND_SENDERS;
+}
+
 static bool may_send_blind(const struct alert_sender *s, const struct alert_facts *facts)
 {
     if (facts->is_muted) {
         return false;
     }
-    if (facts->missing.has_stations || s->last.is_own) {
-        return true;
-    }
-    return facts->station_agents == 0 && facts->agents_before < BLIND_SENDERS;
+    return is_first_when_blind(facts) || s->last.is_own;
 }
 
 static int64_t blind_due_ns(const struct alert_sender *s, const struct alert_facts *facts)
@@ -563,6 +568,10 @@ static int64_t blind_due_ns(const struct alert_sender *s, const struct alert_fac
         return repeat_due_ns(s, facts);
     }
     int64_t wait_ns = MAX(2 * facts->times.wait_ns, CONNECT_GAPS * facts->times.gap_ns);
+    // AL7: the first agents report the broker's failure, but they may lack the receiver.
+    if (!is_first_when_blind(facts)) {
+        wait_ns = MAX(wait_ns, facts->blind_delay_ns);
+    }
     return alarm_due_ns(s, &facts->times, s->blind_ns + wait_ns);
 }
 

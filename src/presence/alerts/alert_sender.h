@@ -87,8 +87,9 @@ struct alert_facts {
     bool is_muted;           // this agent's own name is muted
     bool has_pending_leave;  // a name will be missing unless it returns soon
     // Of the other agents that are online and not muted, the number of station agents, and the
-    // number of those whose names come before this agent's.
+    // number of those that come before this agent (blind_order.h).
     uint32_t station_agents, agents_before;
+    int64_t blind_delay_ns; // see blind_order_delay_ns()
     struct alert_set missing;
     struct alert_news news; // the news since the delivery in `last` of struct alert_sender
 };

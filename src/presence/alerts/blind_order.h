@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: MIT
+// Rule AL7: the order in which plain members report their blindness. A shorter `leave-after` comes
+// first, because a host with a long one is more likely cut off itself. Then the lower name does.
+#ifndef PRESENCE_BLIND_ORDER_H
+#define PRESENCE_BLIND_ORDER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+// How the other agents that are online and not muted compare with this one. Initialize with zeros
+// and `leave_after_ns`.
+struct blind_order {
+    int64_t leave_after_ns; // this agent's own
+    uint32_t before_by_name, before_by_value;
+    bool has_shorter; // some agent has a shorter `leave-after`
+    bool has_unknown; // some agent has announced none
+};
+
+// `leave_after_ns` is -1 if the agent has announced none.
+static inline void blind_order_add(struct blind_order *order, bool has_lower_name,
+                                   int64_t leave_after_ns)
+{
+    if (has_lower_name) {
+        order->before_by_name++;
+    }
+
+    if (leave_after_ns < 0) {
+        order->has_unknown = true;
+    } else if (leave_after_ns < order->leave_after_ns) {
+        order->has_shorter = true;
+        order->before_by_value++;
+    } else if (leave_after_ns == order->leave_after_ns && has_lower_name) {
+        order->before_by_value++;
+    }
+}
+
+// Returns the number of agents before this one.
+static inline uint32_t blind_order_rank(const struct blind_order *order)
+{
+    // An agent of release 0.14.0 goes by names. With two orders, nobody might be among the first.
+    if (order->has_unknown) {
+        return order->before_by_name;
+    }
+    return order->before_by_value;
+}
+
+// Returns for how long this agent takes its blindness for a break of its own link, unless it is
+// among the first.
+static inline int64_t blind_order_delay_ns(const struct blind_order *order)
+{
+    return order->has_shorter ? order->leave_after_ns : 0;
+}
+
+#endif
