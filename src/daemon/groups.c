@@ -211,7 +211,9 @@ static void state_leave_after(const struct agent *agent)
         waits[i] = (struct group_wait){group->name, MAX(group->leave_after_ns, 0) / NS_PER_MS};
     }
 
-    char *json = wait_field_write(waits, settings->group_count);
+    // A station without the setting gets the agents' value, whose default is not 0.
+    const bool lacks_value = settings->is_station && settings->groups[0].leave_after_ns < 0;
+    char *json = lacks_value ? NULL : wait_field_write(waits, settings->group_count);
     link_set_wait(agent->link, json);
     free(json);
 }

@@ -142,6 +142,7 @@ struct observation {
     int64_t seen_ms;         // when the name was last heard; 0: unknown
     uint32_t session, for_s; // the session and the report interval or sleep of the last report
     uint32_t slept_s;        // the length of a station's last sleep
+    uint32_t leave_after_ms; // the `wait` of a station's last report, if `has_leave_after`
     enum name_state state;
     // The reason of the last change, or of the leave at `deadline_ns`. A joined station has
     // NAME_EXPIRED unless its will is pending.
@@ -155,6 +156,7 @@ struct observation {
     struct station_ages ages; // the ages in the report at `returned_ns`
     uint16_t source;          // the subscription that brings the station's reports; 0: unknown
     uint8_t missed_timeouts;  // the grace periods granted since the name was last heard
+    bool has_leave_after;     // the deadline includes the station's own `leave-after` (rule R3)
     bool follows_report;      // no interruption lies between the station's last report and its will
     // The engine has the member, or the station was heard since the last interruption. A name whose
     // `state` is joined without this flag is only presumed.
@@ -426,6 +428,13 @@ static inline void row_set_leave_after(struct register_row *row, int64_t leave_a
 {
     row->has_leave_after = leave_after_ms >= 0 && leave_after_ms <= LEAVE_AFTER_MAX_MS;
     row->leave_after_ms = row->has_leave_after ? (uint32_t)leave_after_ms : 0;
+}
+
+static inline void observation_take_leave_after(struct observation *observed,
+                                                const struct register_row *row)
+{
+    observed->has_leave_after = row->has_leave_after;
+    observed->leave_after_ms = row->leave_after_ms;
 }
 
 static inline bool rows_differ_in_leave_after(const struct register_row *a,

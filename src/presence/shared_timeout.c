@@ -124,6 +124,7 @@ void shared_timeout_restore_station(struct register_entry *entry,
     struct observation *observed = &entry->observed;
     entry->ended_ns = now.ns - timeout->age_ms * NS_PER_MS;
     if (!has_observation(entry, timeout)) {
+        observation_take_leave_after(observed, &entry->row);
         forget_last_seen(observed);
         return;
     }

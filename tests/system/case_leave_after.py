@@ -11,7 +11,7 @@ from case_udp import start_lan
 from cases import SERF, case
 from clock import check, now
 from follow_program import calls_of, start_observer
-from station_reports import report, start_keeper
+from station_reports import report, start_keeper, stations
 from subscriber import Subscriber, stored_agent
 from webhook_server import Webhook
 from world import TOLERANT, World
@@ -105,7 +105,7 @@ def own_leave_after_outlasts_the_observer(world: World) -> None:
 def no_sleep_is_presumed_for_a_gateway(world: World) -> None:
     """A host with `away` that vanishes while no agent runs leaves, if a member or a station has it as `via`."""
     world.start_broker()
-    topic, stations = Subscriber(world), Subscriber(world, stations=True)
+    topic, fleet = Subscriber(world), Subscriber(world, stations=True)
     agent = start_keeper(world)
     hosts = [world.node(name, "--topics", "none", "--away", "600") for name in "xyz"]
     member = world.node("m", "--topics", "none", "--tag", "via=x")
@@ -113,7 +113,7 @@ def no_sleep_is_presumed_for_a_gateway(world: World) -> None:
     member.terminate()  # it would witness the sleeps
     topic.expect("leave", "m")
     report(world.tap("none"), "pump", tags={"via": "y"})
-    stations.expect("join", ["pump"])
+    fleet.expect("join", ["pump"])
     agent.terminate()
     topic.expect("leave", "a")
     agent.wait(5)
@@ -147,3 +147,28 @@ def flaky_host_reports_the_brokers_death_last(world: World) -> None:
     world.wait("the alarms of b and c", 10, lambda: blind() >= {"b", "c"})
     world.wait("the alarm of a", 100, lambda: "a" in blind())
     check(now() >= killed + 100, f"a has reported after {now() - killed:.0f} s")
+
+
+@case(seconds=130, timing=TOLERANT, long_lease=True)
+def own_leave_after_of_a_station(world: World) -> None:
+    """A station's value from a reload counts for it, also on a later agent. One without a value gets the agent's."""
+    world.start_broker()
+    topic, reports, file = Subscriber(world, stations=True), world.tap("actor/g/station/x"), world.dir / "x.conf"
+    first = start_keeper(world, "--leave-after=10")
+    file.write_text("profile = quiet\ngroup g { }\n")
+    mobile = world.node("x", "--config", str(file), groups=())
+    plain = world.node("y", "--profile=quiet")
+    topic.expect("join", "xy")
+    file.write_text("profile = quiet\nleave-after = 100\ngroup g { }\n")
+    mobile.process.send_signal(signal.SIGHUP)
+    world.wait("the report", 5, lambda: b'"wait":100' in reports.heard[-1].payload)
+
+    killed = mobile.kill()
+    plain.kill()
+    (leave,) = topic.expect("leave", "y", 10)
+    check(leave["mono"] >= killed + 10, f"y has left after {leave['mono'] - killed:.0f} s")
+    second = stored_agent(world, "b", "--stations", "--leave-after=10")
+    world.wait("the rows", 10, lambda: len(stations(second)["stations"]) == 2)
+    first.terminate()
+    (leave,) = topic.expect("leave", "x", 100)
+    check(leave["mono"] >= killed + 100, f"x has left after {leave['mono'] - killed:.0f} s")

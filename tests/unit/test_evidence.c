@@ -149,6 +149,52 @@ static void receive_old_row(enum name_state state)
 }
 
 FIXTURE(.set_up = set_up, .timeout_s = 60);
+CASE("R3: own value");
+
+enum { WAIT_S = 600 };
+
+TEST(stations_own_wait_replaces_the_agents, .loops = 3)
+{
+    static const int waits_s[] = {3, WAIT_S, WAIT_S};
+    const bool has_will = _i < 2;
+    SAY(NAME_ONLINE, .for_s = 100, .has_wait = true, .wait_s = (uint32_t)waits_s[_i]);
+    if (has_will) {
+        SAY(NAME_OFFLINE, .reason = NAME_LOST);
+    }
+    expect_leave_after(waits_s[_i] + (has_will ? 0 : 220));
+}
+
+TEST(report_without_wait_withdraws_it)
+{
+    SAY(NAME_ONLINE, .for_s = 100, .has_wait = true, .wait_s = WAIT_S);
+    run(5);
+    ck_assert_int_eq(row_leave_after_ns(&agent.memory[0].row, -1), WAIT_S * NS_PER_S);
+    SAY(NAME_ONLINE, .for_s = 100);
+    run(5);
+    ck_assert_int_eq(row_leave_after_ns(&agent.memory[0].row, -1), -1);
+    SAY(NAME_OFFLINE, .reason = NAME_LOST);
+    expect_leave_after(LEAVE_AFTER_S);
+    ck_assert_int_eq(agent.joins, 1);
+}
+
+TEST(wait_outlasts_a_restart, .loops = 2)
+{
+    SAY(NAME_ONLINE, .for_s = 110, .has_wait = true, .wait_s = WAIT_S);
+    run(5);
+    restart(_i == 0);
+    expect_leave_after(120 + 242 + WAIT_S);
+}
+
+TEST(agent_takes_the_wait_of_an_unheard_station_from_its_row)
+{
+    struct register_row row = {.serial = now().ms, .state = NAME_ONLINE, .for_s = 110};
+    row_set_leave_after(&row, WAIT_S * MS_PER_S);
+    station_publisher_merge(&agent.publisher, station_publisher_admit(&agent.publisher, "x", &row),
+                            &(struct station_header){.is_old = true}, &row,
+                            &(struct shared_timeout){0});
+    expect_leave_after(120 + 242 + WAIT_S);
+}
+
 CASE("R4: fresh");
 
 TEST(old_evidence_overrides_no_fresh_will)

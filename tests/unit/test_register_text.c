@@ -69,6 +69,8 @@ static const struct rewriting rows[] = {
     {"['p',1,'online','new',2,3,4,5,6,0,{},{'retry':120}]\n", NULL},
     {"['p',1,'online','new',2,3,4,5,6,0,{},{'wait':0}]\n", NULL},
     {"['p',1,'online','new',2,3,4,5,6,0,{},{'wait':604800000}]\n", NULL},
+    {ROW(0, "'wait':600000,'seen':5,'waits':0"), NULL},
+    {ROW(0, "'seen':5,'waits':604800001"), ROW(0, "'seen':5")},
     {ROW(0, "'wait':604800001"), ROW(0, "")},
     {ROW(0, "'wait':'long'"), ROW(0, "")},
 };

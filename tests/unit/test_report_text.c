@@ -58,6 +58,7 @@ static const struct {
     {"{'ip':'\\'1\\\\','for':5}", NAME_ONLINE, 5, "{'ip':'\\'1\\\\'}"},
     {"{'for':0}", NAME_ONLINE, 120, "{'skipped':['for']}"},
     {"{'for':604801}", NAME_ONLINE, 120, "{'skipped':['for']}"},
+    {"{'wait':604801}", NAME_ONLINE, 120, "{'skipped':['wait']}"},
     {"{'for':'nan','asleep':2}", NAME_ONLINE, 120, "{'skipped':['for','asleep']}"},
     {"{'for':9,'ip':[],'tags':'x'}", NAME_ONLINE, 9, "{'skipped':['ip','tags']}"},
     {"{'tags':{'a':{},'b':'K\xf6ln','c':'K\xc3\xb6ln'}}", NAME_ONLINE, 120,
@@ -131,4 +132,28 @@ TEST(tags_that_outgrow_the_row_are_skipped)
     snprintf(payload, sizeof payload, "{'ip':1,'tags':{'a':%01002d}}", 7);
     ck_assert_pstr_eq(parse(payload, NULL), NULL);
     expect_details("{'ip':'1','skipped':['tags']}");
+}
+
+CASE("wait");
+
+static const struct {
+    const char *payload;
+    int wait_s; // -1: none
+} waits[] = {
+    {"{}", -1},
+    {"{'wait':0}", 0},
+    {"{'wait':'600'}", 600},
+    {"{'wait':0.5}", 1},
+    {"{'wait':604800}", 604800},
+    {"{'wait':-1}", -1},
+    {"{'wait':1e99}", -1},
+    {"{'wait':nan}", -1},
+    {"{'wait':[5]}", -1},
+    {"{'wait':true}", -1},
+};
+
+TEST(wait_counts_only_if_it_is_valid, .loops = sizeof waits / sizeof *waits)
+{
+    ck_assert_ptr_null(parse(waits[_i].payload, NULL));
+    ck_assert_int_eq(report.message.has_wait ? (int)report.message.wait_s : -1, waits[_i].wait_s);
 }

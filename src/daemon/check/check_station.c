@@ -49,7 +49,7 @@ static void print_beacons(const struct group_settings *group, const struct actor
 
 // The broker sends the will after 1.5 keepalives. The other factors are those of the agents, in
 // presence/stations/station_register.c.
-static void print_detection(int keepalive_s, int for_s)
+static void print_detection(int keepalive_s, int for_s, int64_t leave_after_ns)
 {
     double expiry_s = 2.2 * for_s, retry_s = for_s * 12.0 / 11;
     printf("  a crash is noticed at once\n");
@@ -60,7 +60,11 @@ static void print_detection(int keepalive_s, int for_s)
            expiry_s);
     printf("  a death during the broker's outage is noticed within %.0f s of the broker's return\n",
            retry_s + expiry_s);
-    printf("  the leave follows after the agents' leave-after, by default 30 s\n");
+    if (leave_after_ns >= 0) {
+        printf("  the leave follows %g s later\n", seconds(leave_after_ns));
+    } else {
+        printf("  the leave follows after the agents' leave-after, by default 30 s\n");
+    }
 }
 
 void check_station_print(const struct settings *settings, const struct group_settings *group)
@@ -96,5 +100,5 @@ void check_station_print(const struct settings *settings, const struct group_set
                "keepalive, and set report-every\n",
                idle_s, NAT_TIMEOUT_S);
     }
-    print_detection(keepalive_s, for_s);
+    print_detection(keepalive_s, for_s, group->leave_after_ns);
 }

@@ -32,7 +32,7 @@ struct actor_transport {
     char group[NAME_MAX_BYTES + 1], channel[TOPIC_BYTES], topic[TOPIC_BYTES];
     const char *filters[2];
     char session[sizeof "ffffffff"];
-    json_t *details; // `ip`, `version` and `tags`
+    json_t *details; // `ip`, `version`, `wait` and `tags`
     bool omits_will, has_given_up;
     uint32_t reports;      // on this connection
     bool has_sent_details; // likewise
@@ -88,6 +88,8 @@ static json_t *make_report(const struct actor_transport *uplink, enum station_re
         return json;
     }
     json_object_set_new(json, "for", json_integer(for_s));
+    // Rule R3: a report without `wait` withdraws the station's value.
+    json_object_set(json, "wait", json_object_get(uplink->details, "wait"));
     if (report == REPORT_ASLEEP) {
         json_object_set_new(json, "asleep", json_true());
     }
@@ -150,9 +152,10 @@ void uplink_give_up(struct actor_transport *uplink)
 static int announce(struct actor_transport *uplink, const char *about)
 {
     json_t *all = json_loads(about, 0, NULL), *tags = json_object_get(all, "tags");
-    json_t *details = json_pack("{s:O*, s:O*, s:O*}", "ip", json_object_get(all, "ip"), "version",
-                                json_object_get(all, "version"), "tags",
-                                json_object_size(tags) > 0 ? tags : NULL);
+    json_t *details =
+        json_pack("{s:O*, s:O*, s:O*, s:O*}", "ip", json_object_get(all, "ip"), "version",
+                  json_object_get(all, "version"), "wait", json_object_get(all, "wait"), "tags",
+                  json_object_size(tags) > 0 ? tags : NULL);
     json_decref(all);
     if (details == NULL) {
         return -ENOMEM;

@@ -65,12 +65,12 @@ static int64_t waking_after_ns(const struct register_entry *entry, int64_t wait_
 
 static int64_t overdue_ns(const struct station_register *s, const struct register_entry *entry)
 {
-    return overdue_after_ns(entry, s->leave_after_ns);
+    return overdue_after_ns(entry, station_leave_after_ns(s, &entry->observed));
 }
 
 static int64_t waking_ns(const struct station_register *s, const struct register_entry *entry)
 {
-    return waking_after_ns(entry, s->leave_after_ns);
+    return waking_after_ns(entry, station_leave_after_ns(s, &entry->observed));
 }
 
 // --- The search ----------------------------------------------------------------------------------

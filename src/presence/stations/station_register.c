@@ -48,9 +48,9 @@ static int64_t expiry_ns(const struct station_register *s, const struct observat
         return REGISTER_NEVER;
     }
     if (observed->state == NAME_ASLEEP) {
-        return from_ns + observed->for_s * NS_PER_S + s->leave_after_ns;
+        return from_ns + observed->for_s * NS_PER_S + station_leave_after_ns(s, observed);
     }
-    return from_ns + silence_ns(observed->for_s) + s->leave_after_ns;
+    return from_ns + silence_ns(observed->for_s) + station_leave_after_ns(s, observed);
 }
 
 // Returns the deadline of a station that has fallen asleep during an interruption, for about as
@@ -61,7 +61,7 @@ static int64_t unheard_sleep_ns(const struct station_register *s,
     const int64_t sleep_ns = observed->slept_s * NS_PER_S;
     return s->now.ns + sleep_ns +
            MAX(station_reconnection_ns(observed), sleep_ns / REGISTER_SLACK_PARTS) +
-           s->leave_after_ns;
+           station_leave_after_ns(s, observed);
 }
 
 // Returns the deadline for a retained will, which a broker may have stored while it was stopping.
@@ -75,7 +75,7 @@ static int64_t grace_ns(const struct station_register *s, const struct observati
 {
     const int64_t connected_ns = s->now.ns + station_reconnection_ns(observed);
     if (observed->for_s == 0) {
-        return MAX(connected_ns + s->leave_after_ns, old_will_ns(s));
+        return MAX(connected_ns + station_leave_after_ns(s, observed), old_will_ns(s));
     }
     return MAX(expiry_ns(s, observed, connected_ns), unheard_sleep_ns(s, observed));
 }
@@ -93,7 +93,7 @@ static bool is_certainly_asleep(const struct station_register *s,
     if (!observation_has_due_time(observed)) {
         return false;
     }
-    return s->now.ns < station_earliest_waking_ns(observed, s->leave_after_ns);
+    return s->now.ns < station_earliest_waking_ns(observed, station_leave_after_ns(s, observed));
 }
 
 static void grant_grace(struct station_register *s, struct register_entry *entry, int64_t outage_ns)
@@ -185,6 +185,11 @@ static bool needs_update(const struct register_entry *entry)
         return false;
     }
     if (observed->state != row->state || entry->station.has_new_tags) {
+        return true;
+    }
+    // Rule R3: an agent that has not heard the station takes its `leave-after` from the row.
+    if (observed->has_leave_after != row->has_leave_after ||
+        observed->leave_after_ms != row->leave_after_ms) {
         return true;
     }
     // A sleeping station that has reported again has a new time of return.
@@ -295,6 +300,12 @@ static bool is_regular_sleep(const struct station_register *s, const struct regi
     return awake_ms < entry->observed.for_s * MS_PER_S / 2;
 }
 
+static void take_wait(struct observation *observed, const struct station_message *report)
+{
+    observed->has_leave_after = report->has_wait;
+    observed->leave_after_ms = (uint32_t)(report->wait_s * MS_PER_S);
+}
+
 static void on_report(struct station_register *s, struct register_entry *entry,
                       const struct station_message *report)
 {
@@ -313,6 +324,7 @@ static void on_report(struct station_register *s, struct register_entry *entry,
                                      .source = report->source,
                                      .is_present = true};
     note_return(s, entry, &old, report);
+    take_wait(observed, report);
     if (report->keeps_timeout && report->for_s == 0 && old.for_s != 0) {
         observed->for_s = old.for_s;
         observed->source = old.source;
@@ -328,7 +340,8 @@ static void on_report(struct station_register *s, struct register_entry *entry,
     // A report interval from another watch is no announced time of return, so a sleep does not
     // shorten the timeout.
     if (report->for_s == 0 && observed->for_s != 0) {
-        observed->deadline_ns = s->now.ns + silence_ns(observed->for_s) + s->leave_after_ns;
+        observed->deadline_ns =
+            s->now.ns + silence_ns(observed->for_s) + station_leave_after_ns(s, observed);
     }
     // The store must learn that the name was heard again, or may be silent for longer.
     if (old.missed_timeouts > 0 || observed->for_s > old.for_s ||
@@ -366,7 +379,7 @@ static bool accepts_will(const struct station_register *s, const struct register
 static void on_will(const struct station_register *s, struct observation *observed,
                     const struct station_message *will)
 {
-    int64_t deadline_ns = s->now.ns + s->leave_after_ns;
+    int64_t deadline_ns = s->now.ns + station_leave_after_ns(s, observed);
     // The will is that of an earlier connection, or of a later one that began during this agent's
     // interruption. In the first case, the station's next report cancels the leave.
     if (will->reason == NAME_LOST && is_of_other_session(observed, will)) {
@@ -468,6 +481,7 @@ static void start_timeout(struct station_register *s, struct register_entry *ent
     observed->for_s = message->for_s;
     observed->source = message->source;
     if (name_is_joined(observed->state) && !has_will(observed)) {
+        take_wait(observed, message);
         observed->deadline_ns = REGISTER_NEVER;
         grant_grace(s, entry, 0);
     }
@@ -627,7 +641,7 @@ struct register_entry *station_register_receive(struct station_register *s, cons
 static bool has_run_out(const struct station_register *s, const struct observation *observed)
 {
     const int64_t slack_ns = observed->for_s * NS_PER_S / REGISTER_SLACK_PARTS;
-    return s->now.ns + slack_ns >= observed->deadline_ns - s->leave_after_ns;
+    return s->now.ns + slack_ns >= observed->deadline_ns - station_leave_after_ns(s, observed);
 }
 
 // Rule R4: whether this agent's own evidence stands against the row that the entry has received.
@@ -674,6 +688,7 @@ static void presume(struct station_register *s, struct register_entry *entry,
                                          .state = row->state,
                                          .reason = NAME_EXPIRED,
                                          .source = own.source};
+        observation_take_leave_after(observed, row);
         // The row of a name that is online has the time of its join, and not of its last report.
         if (row->state == NAME_ASLEEP) {
             observed->seen_ms = row->seen_ms;
@@ -701,6 +716,7 @@ void station_register_follow(struct station_register *s, struct register_entry *
         observed->reason = entry->row.reason;
         observed->seen_ms = entry->row.seen_ms;
         observed->for_s = entry->row.for_s;
+        observation_take_leave_after(observed, &entry->row);
         observed->began_ns = 0;
     }
     // Retained messages arrive before the rows with which they must be compared.
@@ -798,7 +814,8 @@ static void delay_will(const struct station_register *s, struct observation *obs
     if (observed->deadline_ns == REGISTER_NEVER) {
         return;
     }
-    const int64_t resumed_ns = MIN(observed->deadline_ns + stall_ns, s->now.ns + s->leave_after_ns);
+    const int64_t resumed_ns =
+        MIN(observed->deadline_ns + stall_ns, s->now.ns + station_leave_after_ns(s, observed));
     observed->deadline_ns = MAX(observed->deadline_ns, resumed_ns);
     // Rule R17: the beginning of the absence is unknown, since this agent could not hear after the
     // will.

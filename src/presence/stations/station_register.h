@@ -14,9 +14,11 @@ struct station_message {
     enum name_state state;   // online or asleep; offline for a will; forgotten removes the name
     enum name_reason reason; // the reason of a will
     uint32_t session;        // a hash of the session; 0: none
-    uint32_t for_s; // the report interval or sleep; 0: the state lasts until the next message
+    uint32_t for_s;  // the report interval or sleep; 0: the state lasts until the next message
+    uint32_t wait_s; // the station's own `leave-after`, if `has_wait`
     struct station_ages ages;
     uint16_t source;     // identifies the subscription; 0: unknown
+    bool has_wait;       // rule R3
     bool is_old;         // the message was retained, and so may be of any age
     bool is_device_will; // a watched device's will, which also counts for an unknown name
     bool relists;        // that will counts even for a forgotten name
@@ -39,9 +41,9 @@ struct station_register {
     // always are.
     bool (*hears)(void *context, uint16_t source);
     struct register_time now; // the caller keeps this and `leave_after_ns` current
-    int64_t leave_after_ns;
-    int64_t earliest_ns; // no deadline is earlier
-    int64_t review_ns;   // no entry with PENDING_REVIEW may change its row earlier
+    int64_t leave_after_ns;   // for the names that report none of their own
+    int64_t earliest_ns;      // no deadline is earlier
+    int64_t review_ns;        // no entry with PENDING_REVIEW may change its row earlier
     // Until this time, the register counts as having refused a station for lack of room.
     int64_t full_ns;
     int64_t duplicate_ns; // the latest `duplicate_ns` of the entries
@@ -50,6 +52,16 @@ struct station_register {
     int64_t slices_ns[STATION_SLICES];     // no deadline in that slice is earlier
     struct station_bounds overdue, waking; // for station_overdue.c
 };
+
+// Rule R3: returns the `leave-after` that the observation's deadline includes.
+static inline int64_t station_leave_after_ns(const struct station_register *stations,
+                                             const struct observation *observed)
+{
+    if (observed->has_leave_after) {
+        return observed->leave_after_ms * NS_PER_MS;
+    }
+    return stations->leave_after_ns;
+}
 
 // Handles a report or a will. Returns the name's entry, or NULL if the message was ignored.
 struct register_entry *station_register_receive(struct station_register *stations, const char *name,

@@ -160,6 +160,8 @@ static void adopt_observation(struct station_publisher *p, struct register_entry
     }
     row.seen_ms = observed->seen_ms;
     row.for_s = observed->for_s;
+    row.has_leave_after = observed->has_leave_after;
+    row.leave_after_ms = observed->leave_after_ms;
     const bool is_relisted = entry->station.is_relisted;
     if (old.state != NAME_FORGOTTEN || name_is_joined(observed->state) || is_relisted) {
         row.state = observed->state;
@@ -435,6 +437,9 @@ void station_publisher_read(struct station_publisher *p, const char *name,
     entry = register_add(names, name);
     row.event_ms = MAX(row.since_ms, MIN(entry->row.event_ms + 1, REGISTER_TIME_MAX_MS));
     absences_merge(&row, &entry->row, false);
+    // Rule R3: a state topic lacks the station's `leave-after`.
+    row.has_leave_after = entry->row.has_leave_after;
+    row.leave_after_ms = entry->row.leave_after_ms;
     // Rule R16: a broker that has crashed may have older states than the hooks were given.
     if (p->is_new && entry->row.state == NAME_UNKNOWN) {
         register_set_row(names, entry, &row, p->stations->now);

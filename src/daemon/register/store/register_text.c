@@ -79,6 +79,9 @@ static void add_timeout(struct extras *extras, const struct register_row *row,
     add_word(extras, "reason", name_reason_text(observed->reason), name_reason_text(NAME_EXPIRED));
     add_number(extras, "for", observed->for_s, row->for_s);
     add_number(extras, "slept", observed->slept_s, 0);
+    if (observed->has_leave_after) {
+        add_number(extras, "waits", observed->leave_after_ms, -1);
+    }
     add_number(extras, "session", observed->session, 0);
     add_number(extras, "source", observed->source, 0);
     add_number(extras, "graces", observed->missed_timeouts, 0);
@@ -103,6 +106,9 @@ static struct shared_timeout get_timeout(const json_t *extras, const struct regi
         (enum name_reason)get_word(extras, "reason", name_reason_parse, NAME_EXPIRED);
     observed->for_s = (uint32_t)get_number(extras, "for", STATION_FOR_MAX_S, row->for_s);
     observed->slept_s = (uint32_t)get_number(extras, "slept", STATION_FOR_MAX_S, 0);
+    const int64_t leave_after_ms = get_number(extras, "waits", LEAVE_AFTER_MAX_MS, -1);
+    observed->has_leave_after = leave_after_ms >= 0;
+    observed->leave_after_ms = (uint32_t)MAX(leave_after_ms, 0);
     observed->session = (uint32_t)get_number(extras, "session", UINT32_MAX, 0);
     observed->source = (uint16_t)get_number(extras, "source", UINT16_MAX, 0);
     observed->missed_timeouts =

@@ -387,6 +387,8 @@ const char *register_parse_report(const void *payload, size_t len, const char *o
     report->probe_ns = probe != NULL ? strtoll(probe, NULL, 10) : 0;
     *message = (struct station_message){.for_s = STATION_FOR_DEFAULT_S};
     read_seconds(&r, "for", 1, STATION_FOR_MAX_S, &message->for_s);
+    message->has_wait =
+        read_seconds(&r, "wait", 0, LEAVE_AFTER_MAX_MS / MS_PER_S, &message->wait_s);
     message->state = read_flag(&r, "asleep") ? NAME_ASLEEP : NAME_ONLINE;
     message->session = read_session(&r);
     message->ages.uptime_s = read_age(&r, "uptime");
