@@ -5,14 +5,21 @@
 // overdue.
 #include "station_overdue.h"
 
+#include "base/util/time_units.h"
+
 #include <sys/param.h>
+
+// A publisher that has not made an event for so long has observed something else than this agent.
+// A stuck one has yielded by then (rule R14).
+enum { EVENT_WAIT_S = 3 * PACE_STUCK_S };
 
 typedef int64_t name_time(const struct station_register *s, const struct register_entry *entry);
 
-// Whether an event of the name is due, or is on its way to the topic.
+// Whether an event of the name is on its way to the topic. station_overdue_note() covers the time
+// before the row has that event.
 static bool awaits_event(const struct register_entry *entry)
 {
-    if (entry->row.is_event_pending || station_needs_event(entry)) {
+    if (entry->row.is_event_pending) {
         return true;
     }
     // Rule R16: the report of a station that only a backup lists gives a new join.
@@ -86,6 +93,11 @@ void station_overdue_note(struct station_register *s, const struct register_entr
     const size_t slice = (size_t)(entry - s->names.entries) % STATION_SLICES;
     lower(&s->overdue, slice, overdue_ns(s, entry));
     lower(&s->waking, slice, waking_ns(s, entry));
+
+    if (station_needs_event(entry)) {
+        s->awaited_ns = s->now.ns + EVENT_WAIT_S * NS_PER_S;
+        s->overdue.earliest_ns = 0;
+    }
 }
 
 static int64_t earliest_in_slice(const struct station_register *s, uint32_t slice,
@@ -125,6 +137,9 @@ static bool is_reached(const struct station_register *s, struct station_bounds *
 
 bool station_any_is_overdue(struct station_register *s)
 {
+    if (s->now.ns < s->awaited_ns) {
+        return true;
+    }
     return is_reached(s, &s->overdue, overdue_ns, s->now.ns);
 }
 

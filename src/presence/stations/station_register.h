@@ -51,6 +51,7 @@ struct station_register {
     int64_t swept_ns;     // when a full table was last searched for names without a row
     int64_t slices_ns[STATION_SLICES];     // no deadline in that slice is earlier
     struct station_bounds overdue, waking; // for station_overdue.c
+    int64_t awaited_ns; // until this time, an observed join or leave may wait for its event
 };
 
 // Rule R3: returns the `leave-after` that the observation's deadline includes.
