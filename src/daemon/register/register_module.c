@@ -236,6 +236,9 @@ static void on_reload(void *module, struct agent_group *group, const struct grou
     (void)module;
     (void)old;
     (void)has_memory;
+    if (group->names->has_stations) {
+        station_driver_reload(group->names);
+    }
     group->names->revision++; // other names may be expected
     wake_by(group->names, 0); // to store what the reload dismisses
 }

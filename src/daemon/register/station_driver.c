@@ -110,7 +110,7 @@ static void on_probe(struct group_register *self, const char *sender, int64_t se
     station_publisher_echo(&self->stations, sent_ns);
     // The verdict says that messages to the other agents do not return, until one does.
     if (self->echoed_ns < self->stations.connected_ns) {
-        station_publisher_answer(&self->stations);
+        station_publisher_announce(&self->stations);
     }
 }
 
@@ -291,6 +291,13 @@ void station_driver_check(struct group_register *self, const struct actor_event 
         station_publisher_check(&self->stations);
         register_wake_by(self, 0);
     }
+}
+
+// Agents compare their settings by the publisher's messages, which are rare during a rest.
+void station_driver_reload(struct group_register *self)
+{
+    station_publisher_announce(&self->stations);
+    station_publisher_check(&self->stations);
 }
 
 int64_t station_driver_run(struct group_register *self)

@@ -210,6 +210,11 @@ void station_publisher_answer(struct station_publisher *p)
     p->other_probe_ns = now_of(p);
 }
 
+void station_publisher_announce(struct station_publisher *p)
+{
+    p->is_asked = true;
+}
+
 void station_publisher_check(struct station_publisher *p)
 {
     p->is_check_pending = true;

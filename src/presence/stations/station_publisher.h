@@ -144,6 +144,9 @@ void station_publisher_echo(struct station_publisher *publisher, int64_t sent_ns
 // Rule R23: notes another agent's probe, which the publisher answers.
 void station_publisher_answer(struct station_publisher *publisher);
 
+// Makes the publisher send a message, although no agent has asked for one.
+void station_publisher_announce(struct station_publisher *publisher);
+
 // Rule R24: ends a rest, so that a probe shows whether this agent hears and the publisher runs.
 void station_publisher_check(struct station_publisher *publisher);
 
