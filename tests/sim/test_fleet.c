@@ -693,6 +693,28 @@ TEST(quiet_agents_only_check)
     }
 }
 
+// Only the publisher's observations count, so the other agent would wait for this leave for ever.
+TEST(agent_that_disagrees_rests_again)
+{
+    const struct station_message will = {.state = NAME_OFFLINE, .reason = NAME_LOST};
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        const struct agent *publisher = open_quiet_world(number);
+        struct agent *other = &agents[trial.agent_count - 1];
+        if (other == publisher) {
+            continue;
+        }
+        trial.devices[PUMP].next_ns = REGISTER_NEVER;
+        broadcast(&(struct packet){.source = PUMP, .message.state = NAME_ONLINE});
+        run_for(GAP_NS);
+        station_register_receive(updated(other)->stations, names[PUMP], &will);
+        run_for(NS_PER_MINUTE);
+
+        other->probes = 0;
+        run_for(10 * CHECK_S * NS_PER_S);
+        require(other->probes <= 10, "keeps an agent from resting", PUMP);
+    }
+}
+
 CASE("R25: traffic");
 
 // Only the publisher probes in the last quarter of a sleep, and in every second gap.
@@ -770,7 +792,7 @@ TEST(two_reports_in_stalls_give_no_leave)
 
 CASE("R25: stalls");
 
-// The device sleeps again without a report. The publisher may have lost power before.
+// The device sleeps again without a report. The publisher may lose power before or afterwards.
 TEST(waking_in_a_stall_gives_no_leave)
 {
     for (int number = 1; number <= QUIET_WORLDS; number++) {
@@ -782,6 +804,8 @@ TEST(waking_in_a_stall_gives_no_leave)
         run_until(woke_ns - 5 * GAP_NS - draw(20 * GAP_NS));
         publisher->is_running = trial.agent_count == 1 || draw(2) == 0;
         stall_around(woke_ns);
+        run_for(2 * GAP_NS);
+        publisher->is_running = trial.agent_count == 1;
         run_for(SETTLE_NS);
     }
 }
@@ -821,6 +845,33 @@ TEST(first_join_after_the_publishers_end_takes_a_few_gaps)
         run_for(draw(2 * CHECK_S * NS_PER_S));
         step_device(PUMP);
         require_event_by(PUMP, true, trial.now_ns + (TAKEOVER_GAPS + 2) * GAP_NS + publishing_ns());
+    }
+}
+
+// An agent that gets no answer to its probe asks again with a message of its own.
+TEST(probe_is_answered)
+{
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        const struct agent *publisher = open_quiet_world(number);
+        run_for(10 * CHECK_S * NS_PER_S);
+        for (int i = 0; i < trial.agent_count; i++) {
+            require(&agents[i] == publisher || agents[i].messages == 0, "has had no answer", i);
+        }
+    }
+}
+
+TEST(quiet_publisher_that_has_ended_is_replaced)
+{
+    for (int number = 1; number <= QUIET_WORLDS; number++) {
+        struct agent *publisher = open_quiet_world(number);
+        publisher->is_running = false;
+        run_for(CHECK_S * NS_PER_S + (TAKEOVER_GAPS + 3) * GAP_NS);
+        int publishers = 0;
+        for (int i = 0; i < trial.agent_count; i++) {
+            publishers += agents[i].is_running && agents[i].publisher.publishes;
+        }
+        require(publishers > 0 || trial.agent_count == 1, "has no successor",
+                (int)(publisher - agents));
     }
 }
 

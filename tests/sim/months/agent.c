@@ -539,6 +539,9 @@ static bool may_yet_rest(const struct agent *agent)
     if (agent->stations.postponed_ns != 0) {
         return false;
     }
+    if (!agent->stations.publishes && !station_publisher_has_successor(&agent->stations)) {
+        return true;
+    }
     return names->overdue.earliest_ns > site.now_ns;
 }
 
