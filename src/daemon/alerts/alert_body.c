@@ -30,8 +30,7 @@ static json_t *names_of(const struct ranking *ranking)
     return names;
 }
 
-// AL16: no message would follow the return of a name whose gateway is not missing, so none counts
-// it.
+// AL16: a name does not count unless its gateway is missing, since no message follows its return.
 static bool is_excused_by_gateway(const struct survey *survey, const struct name_view *view)
 {
     const struct alert_name *name = alert_names_find(survey->request->names, view);

@@ -16,9 +16,6 @@
 
 // Marks an application message that carries a node's metadata, or requests it (rule S6).
 #define ANNOUNCE_PREFIX "about"
-// Marks the agents' questions and responses (rule AL15). It reads as a request for nobody's
-// metadata, so that no program gets it.
-#define AGENTS_PREFIX ANNOUNCE_PREFIX "?up"
 
 void receive_announce_request(struct link_group *handle, const char *about)
 {
@@ -64,10 +61,6 @@ static bool receive_announcement(struct actor *actor, const char *sender,
     if (message->data_len <= prefix_len ||
         memcmp(message->data, ANNOUNCE_PREFIX, prefix_len) != 0) {
         return false;
-    }
-    if (message->data_len >= strlen(AGENTS_PREFIX) &&
-        memcmp(message->data, AGENTS_PREFIX, strlen(AGENTS_PREFIX)) == 0) {
-        return !link->config.is_agent;
     }
     snprintf(about, sizeof about, "%.*s", (int)(message->data_len - prefix_len),
              (const char *)message->data + prefix_len);

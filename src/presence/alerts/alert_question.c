@@ -5,8 +5,7 @@
 
 #include <string.h>
 
-// The library takes any `tell` that begins with `about?` for a request for metadata (rule S7), and
-// so passes it to no program. lib/group/receive.c makes an exception for this prefix in an agent.
+// The library passes a `tell` that begins with `about?` to no program (rule S7).
 static const char prefix[] = "about?up";
 
 enum { PREFIX_BYTES = sizeof prefix - 1, KEY_BYTES = 8 };
