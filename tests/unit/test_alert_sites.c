@@ -547,13 +547,13 @@ TEST(breaks_behind_a_gateway_are_no_flapping)
     }
 }
 
-TEST(break_that_is_too_short_for_the_gateways_will_is_no_news)
+TEST(break_that_is_too_short_for_the_gateways_will_is_no_news, .loops = 2)
 {
     add_site();
     cut_site();
     leave(pump);
     RUN_QUIETLY(80);
-    respond(gateway);
+    respond(_i == 0 ? gateway : host);
     RUN_QUIETLY(40);
     join(pump);
     assert_no_news();

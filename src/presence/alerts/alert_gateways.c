@@ -45,16 +45,15 @@ void gateways_link(struct alert_sites *sites)
         FOR_GATEWAYS (gateway, sites, node) {
             gateway->memory.behind++;
         }
+
+        struct alert_node *own = gateway_of(sites, node);
+        if (own != NULL) {
+            own->dependant_heard_ns = MAX(own->dependant_heard_ns, node_heard_ns(node));
+        }
     }
 }
 
 // --- One name ------------------------------------------------------------------------------------
-
-// Returns when a message has last passed through the gateway.
-static int64_t passed_ns(const struct alert_node *gateway)
-{
-    return MAX(node_heard_ns(gateway), gateway->dependant_heard_ns);
-}
 
 // A router may work on without its agent, so a name that has outlived the gateway is not behind it.
 static bool has_outlived(const struct alert_node *node, const struct alert_node *gateway)
@@ -167,10 +166,6 @@ static bool has_missing_gateway(const struct alert_sites *sites, const struct al
 void gateways_decide(struct site_step *step)
 {
     FOR_NODES (node, step->sites) {
-        struct alert_node *gateway = gateway_of(step->sites, node);
-        if (gateway != NULL) {
-            gateway->dependant_heard_ns = MAX(gateway->dependant_heard_ns, node_heard_ns(node));
-        }
         // A report that cancels a gateway's leave changes no row.
         if (node->state == ALERT_NODE_LEAVING && node->memory.behind > 0) {
             site_review_soon(step);

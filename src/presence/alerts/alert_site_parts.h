@@ -37,6 +37,12 @@ static inline int64_t node_heard_ns(const struct alert_node *node)
     return MAX(node->heard_ns, MAX(node->memory.responded_ns, node->memory.returned_ns));
 }
 
+// Returns when a message has last passed through the gateway.
+static inline int64_t passed_ns(const struct alert_node *gateway)
+{
+    return MAX(node_heard_ns(gateway), gateway->dependant_heard_ns);
+}
+
 static inline void site_review_at(struct site_step *step, int64_t at_ns)
 {
     step->effects.deadline_ns = MIN(step->effects.deadline_ns, at_ns);
@@ -56,7 +62,7 @@ static inline void site_note_question(struct alert_site_memory *memory, int64_t 
 // Requests a step in time to notice a heartbeat.
 void site_review_soon(struct site_step *step);
 
-// alert_gateways.c: sets `has_gateway`, and the number of names behind each node.
+// alert_gateways.c: sets `has_gateway`, `dependant_heard_ns` and the number of names behind each node.
 void gateways_link(struct alert_sites *sites);
 // Sets `is_behind`.
 void gateways_decide(struct site_step *step);

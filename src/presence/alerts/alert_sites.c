@@ -68,30 +68,34 @@ static void note_absence(struct alert_node *node, int64_t now_ns)
 static void note_response(struct alert_node *node, const struct alert_times *times)
 {
     struct alert_site_memory *memory = &node->memory;
-    const int64_t heard_ns = node_heard_ns(node);
-    if (memory->questions == 0 || heard_ns < memory->first_asked_ns) {
+    if (memory->questions == 0) {
         return;
     }
-    // AL16: a gateway that responds so late has had a break that was too short for its will.
-    if (!memory->is_absent && heard_ns - memory->first_asked_ns > times->wait_ns) {
-        note_return(memory, memory->first_asked_ns, heard_ns);
+
+    // AL16: a site that is heard only so late has had a break too short for its gateway's will.
+    if (!memory->is_absent && passed_ns(node) - memory->first_asked_ns > times->wait_ns) {
+        note_return(memory, memory->first_asked_ns, passed_ns(node));
     }
-    memory->questions = 0;
+    if (node_heard_ns(node) >= memory->first_asked_ns) {
+        memory->questions = 0;
+    }
 }
 
 struct alert_site_effects alert_sites_step(struct alert_sites *sites,
                                            const struct alert_times *times)
 {
     struct site_step step = {sites, times, {.deadline_ns = ALERT_NEVER}};
+    FOR_NODES (node, sites) {
+        if (node->is_self && node->state == ALERT_NODE_ONLINE) {
+            node->heard_ns = times->now_ns;
+        }
+    }
     gateways_link(sites);
 
     FOR_NODES (node, sites) {
         if (node->state == ALERT_NODE_ENDED) {
             alert_site_memory_init(&node->memory);
             continue;
-        }
-        if (node->is_self && node->state == ALERT_NODE_ONLINE) {
-            node->heard_ns = times->now_ns;
         }
         // AL15: one agent's question serves all, because the response is a broadcast.
         if (node->can_respond && alert_question_has(&sites->overheard, node->key)) {
