@@ -99,6 +99,7 @@ static void survey(struct group_alerts *alerts, const struct alert_times *times)
                                    .times = times,
                                    .now_ms = clock_realtime_ms(),
                                    .covered_ns = times->now_ns,
+                                   .leave_after_ns = alerts->group->settings->leave_after_ns,
                                    .is_caught_up = register_is_caught_up(alerts->group)};
     FOR_RECEIVERS (to, alerts) {
         request.covered_ns = MIN(request.covered_ns, to->sender.last.covered_ns);

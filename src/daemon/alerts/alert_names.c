@@ -386,7 +386,7 @@ void alert_names_survey(struct alert_names *names, const struct alert_survey *su
     names->muted_ns = names->review_ns = ALERT_NEVER;
     names->station_agents = 0;
     // An announcement has whole milliseconds.
-    const int64_t leave_after_ms = MAX(survey->group->settings->leave_after_ns, 0) / NS_PER_MS;
+    const int64_t leave_after_ms = MAX(survey->leave_after_ns, 0) / NS_PER_MS;
     names->blind_order = (struct blind_order){.leave_after_ns = leave_after_ms * NS_PER_MS};
     names->sees_station_agent = names->has_pending_leave = names->is_incomplete = false;
     names->is_current = survey->is_caught_up;

@@ -57,9 +57,10 @@ struct alert_survey {
     const struct agent_group *group;
     const char *self;
     const struct alert_times *times;
-    int64_t now_ms;     // the wall clock at `times->now_ns`
-    int64_t covered_ns; // the earliest of all receivers
-    bool is_caught_up;  // otherwise the records stay as they are
+    int64_t now_ms;         // the wall clock at `times->now_ns`
+    int64_t covered_ns;     // the earliest of all receivers
+    int64_t leave_after_ns; // this agent's setting
+    bool is_caught_up;      // otherwise the records stay as they are
 };
 
 // Converts a time of the wall clock. One in the future is taken as the present.

@@ -62,7 +62,8 @@ static inline void site_note_question(struct alert_site_memory *memory, int64_t 
 // Requests a step in time to notice a heartbeat.
 void site_review_soon(struct site_step *step);
 
-// alert_gateways.c: sets `has_gateway`, `dependant_heard_ns` and the number of names behind each node.
+// alert_gateways.c: sets `has_gateway`, `dependant_heard_ns` and the number of names behind each
+// node.
 void gateways_link(struct alert_sites *sites);
 // Sets `is_behind`.
 void gateways_decide(struct site_step *step);
