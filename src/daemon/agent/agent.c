@@ -100,6 +100,11 @@ const char *agent_group_steady_leader(const struct agent_group *group)
     return has_lease && group->state.steady.name[0] != '\0' ? group->state.steady.name : NULL;
 }
 
+int64_t agent_group_followed_until_ns(const struct agent_group *group)
+{
+    return group_followed_until_ns(group->actor);
+}
+
 bool agent_group_is_paused(const struct agent_group *group)
 {
     for (const struct module_entry *entry = group->agent->modules; entry->module != NULL; entry++) {

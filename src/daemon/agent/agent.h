@@ -41,6 +41,9 @@ const struct health_check *agent_group_failing_check(const struct agent_group *g
 // Returns the name of the steady leader, or NULL if there is none or its lease has ended.
 const char *agent_group_steady_leader(const struct agent_group *group);
 
+// Returns when the lease of another steady leader ends, or 0; see group_followed_until_ns().
+int64_t agent_group_followed_until_ns(const struct agent_group *group);
+
 // Whether this agent is certainly a host of the group's job. One with only a hook on `*` asks for
 // the steady role too, but may merely log the events of a job that has another lease.
 bool agent_group_has_job(const struct agent_group *group);

@@ -28,6 +28,10 @@ bool group_has_asked(const struct actor *actor, const char *node);
 // Sets whether this node takes each turn twice, so that an unknown Python node sends a beacon.
 void group_seek_python(struct actor *actor, bool seeks);
 
+// Returns when the lease of the steady leader ends, or 0 if no other node has one. Each heartbeat
+// moves that time, and a release clears it. A strict group has no such lease.
+int64_t group_followed_until_ns(const struct actor *actor);
+
 // States in the presence record which absence this node will announce when it stops; 0: none.
 void link_set_away(struct actor_link *link, int64_t away_ns);
 
