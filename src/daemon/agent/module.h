@@ -97,6 +97,7 @@ struct agent {
     struct monitor *monitor;
     struct verdict_layer *verdict_layer; // NULL: this build has no service failover
     struct incidents *incidents;
+    struct jobs *jobs;
     struct shard_holder *shard_holder;
     int closing_members;        // Raft members that are still closing, and still lock their stores
     bool joins_later;           // a reload is waiting until `closing_members` is 0
@@ -259,6 +260,7 @@ extern const struct module certificates_module;    // checks TLS for the next co
 extern const struct module state_watch_module;     // checks the state directory
 extern const struct module verdict_topic_module;   // the verdict as a retained MQTT topic
 extern const struct module incidents_module;       // the history, and notifications
+extern const struct module jobs_module;            // reports lost runs of `run --no-wait`
 extern const struct module api_module;             // the local API
 extern const struct module service_review_module;  // checks the `service` sections
 extern const struct module service_api_module;     // the service's part of the API

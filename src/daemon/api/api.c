@@ -495,6 +495,7 @@ static const struct api_route routes[] = {
     {"PUT", "/v1/groups/*/drained", .control = control_drained},
     {"PUT", "/v1/groups/*/parameters", .control = control_parameters},
     {"PUT", "/v1/groups/*/runner", .part = PART_SERVICE},
+    {"PUT", "/v1/groups/*/job", .part = PART_SERVICE},
     {"PUT", "/v1/groups/*/obstacle", .part = PART_SERVICE},
     {"PUT", "/v1/groups/*/resources", .part = PART_SERVICE},
     {"POST", "/v1/groups/*/order", .part = PART_SERVICE},

@@ -52,6 +52,7 @@ const struct module *const all_modules[] = {
     &verdict_topic_module,
 #ifndef WITHOUT_SERVICE
     &incidents_module,
+    &jobs_module,
     &service_review_module,
 #endif
     NULL,

@@ -4,11 +4,13 @@
 #include "daemon/api/api.h"
 #include "daemon/api/metrics.h"
 #include "daemon/config/raw_values.h"
+#include "job_route.h"
 #include "registration.h"
 #include "serve_route.h"
 #include "service/agent/failover/runners.h"
 #include "service/agent/failover/shard_holder.h"
 #include "service/agent/incidents/incidents.h"
+#include "service/agent/jobs/jobs.h"
 #include "service/agent/operate/orders_driver.h"
 #include "shard_route.h"
 
@@ -34,7 +36,9 @@ static void get_history(struct agent_group *group, const struct request *request
     if (group->drained) {
         response_error(response, 409, "this node has left the group: ask another node");
     } else {
-        api_send_json(response, incidents_describe(group));
+        json_t *history = incidents_describe(group);
+        jobs_add_history(group, json_object_get(history, "incidents"));
+        api_send_json(response, history);
     }
 }
 
@@ -53,6 +57,7 @@ static void put_answer(void *self, const struct request *request, struct respons
 static const struct api_route routes[] = {
     {"GET", "/v1/groups/*/history", .query = get_history},
     {"PUT", "/v1/groups/*/runner", .control = registration_report, .accepts_drained = true},
+    {"PUT", "/v1/groups/*/job", .control = job_route_put, .accepts_drained = true},
     {"PUT", "/v1/groups/*/obstacle", .control = registration_obstacle},
     {"PUT", "/v1/groups/*/resources", .control = registration_resources},
     {"POST", "/v1/groups/*/order", .control = control_order},
