@@ -80,21 +80,21 @@ def restarted_command_reads_its_file_again(world: World) -> None:
 
 @case(seconds=90, timing=DEFAULTS)
 def restarted_command_fails_if_it_has_read_a_pipe(world: World) -> None:
-    """Only the status 0 becomes 75, and only if the count of waiting bytes has changed, or proves nothing."""
+    """Only the status 0 becomes 69, and only if the count of waiting bytes has changed, or proves nothing."""
     expected = (
-        (IMPORT, open_pipe, ROWS, 75),
-        (IMPORT, open_socket, ROWS, 75),
+        (IMPORT, open_pipe, ROWS, 69),
+        (IMPORT, open_socket, ROWS, 69),
         (IMPORT + "; exit 3", open_pipe, ROWS, 3),
         (IDLE, open_pipe, "", 0),
         (IDLE, open_pipe, "x" * 4095, 0),
-        (IDLE, open_pipe, "x" * 4096, 75),
+        (IDLE, open_pipe, "x" * 4096, 69),
     )
     lines = {start(world, script, opened(world, text))[0]: status for script, opened, text, status in expected}
     await_starts(world, *lines)
     interrupt(world, *lines)
     for line, status in lines.items():
         line.expect(status, 45)
-        check(line.said(WARNING) == (status == 75), line.log)
+        check(line.said(WARNING) == (status == 69), line.log)
 
 
 @case(seconds=90, timing=DEFAULTS)
@@ -119,7 +119,7 @@ def restarted_command_fails_if_its_file_is_closed_to_it(world: World) -> None:
     idler, _ = start(world, IDLE, open_file(world, ROWS), **how)
     await_starts(world, reader, idler)
     interrupt(world, reader, idler)
-    reader.expect(75, 45)
+    reader.expect(69, 45)
     idler.expect(0, 45)
 
 

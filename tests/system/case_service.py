@@ -186,14 +186,14 @@ def service_handover_needs_runner(world: World) -> None:
 
 @case(seconds=11, timing=STEADY)
 def service_stopped_job(world: World) -> None:
-    """A job of `--no-wait` that is stopped with the role gives status 75, although it exits with 0."""
+    """A job of `--no-wait` that is stopped with the role gives status 69, although it exits with 0."""
     (node,) = group(world, "a")
     job = Service(world)
     runner = Runner(world, node, "--no-wait", "--", "sh", "-c", SERVICE, "sh", str(job.log), node.name, "0")
     job.await_history("start a")
     ctl(node, "disable")
     _, errors = runner.process.communicate(timeout=10)
-    check(runner.process.returncode == 75 and "the role has ended" in errors, (runner.process.returncode, errors))
+    check(runner.process.returncode == 69 and "the role has ended" in errors, (runner.process.returncode, errors))
 
 
 @case(seconds=15, timing=STEADY)

@@ -8,6 +8,7 @@
 #include "cgroup.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/client/subscribe.h"
+#include "job_report.h"
 #include "orphan.h"
 #include "process_tree.h"
 #include "runner_registration.h"
@@ -60,7 +61,8 @@ struct runner {
     struct role_control control;
     struct runner_registration registration;
     struct task_failure task_failure;
-    const char *outcome; // "left", "finished" or "failed"; sent to the agent on exit
+    struct job_report job; // only with --no-wait
+    const char *outcome;   // "left", "finished" or "failed"; sent to the agent on exit
     int signals, timer_fd;
     int claim; // see orphan_claim_run(); it lasts until the process exits
     // The time just before the current event stream was requested. An earlier timestamp in the
@@ -233,6 +235,9 @@ static void update_command(struct runner *runner)
         runner->control.is_restarting = false;
         runner->registration.owes_stop = true;
         runner_registration_update(&runner->registration, &runner->agent, false, false, false);
+    }
+    if (runner->settings->never_waits && runner->role.is_held) {
+        job_report_start(&runner->job, &runner->agent, runner->registration.group);
     }
     bool was_ready = is_ready(runner);
     if (!runner->control.is_leaving) {
@@ -466,6 +471,7 @@ static void handle_supervisor_death(struct runner *runner)
     container_run_kill(runner->supervisor.container);
     container_run_await(runner->supervisor.container);
     log_error("the supervisor of the command was killed, so the command was killed too");
+    job_report_stop(&runner->job, "the supervisor of the command was killed");
     finish(runner, RUN_ERROR);
 }
 
@@ -489,11 +495,16 @@ static void log_kill(const struct runner *runner, const struct report *report, b
 static void check_input(struct runner *runner)
 {
     const struct command_input *input = runner->settings->task.input;
-    if (input != NULL && input->is_incomplete) {
-        stop_and_exit(runner, RUN_INPUT_LOST,
-                      "the command has succeeded, but an interrupted run may have consumed a part "
-                      "of its standard input; run it again, with that input in a readable file");
+    if (input == NULL || !input->is_incomplete) {
+        return;
     }
+
+    runner->outcome = "failed";
+    runner->registration.has_succeeded = false;
+    snprintf(runner->task_failure.cause, sizeof runner->task_failure.cause, "incomplete input");
+    stop_and_exit(runner, RUN_INPUT_LOST,
+                  "the command has succeeded, but an interrupted run may have consumed a part "
+                  "of its standard input; run it again, with that input in a readable file");
 }
 
 static void handle_command_end(struct runner *runner, const struct report *report)
@@ -509,6 +520,7 @@ static void handle_command_end(struct runner *runner, const struct report *repor
     }
     runner->idle_ns = clock_boottime_ns();
     runner->registration.has_succeeded = report->status == 0;
+    job_report_end(&runner->job, report->status, was_stopped, runner->stop_signal);
     if (runner->settings->is_job) {
         log_kill(runner, report, was_stopped);
     }
@@ -520,7 +532,7 @@ static void handle_command_end(struct runner *runner, const struct report *repor
                       "the lock was not renewed in time, so the command was stopped");
     }
     if (runner->settings->never_waits && was_stopped && !runner->control.is_leaving) {
-        stop_and_exit(runner, RUN_NOT_LEADER, "the role has ended, so the command was stopped");
+        stop_and_exit(runner, RUN_STOPPED, "the role has ended, so the command was stopped");
     }
     if (report->has_lapsed && !runner->control.is_leaving) {
         runner_registration_lapse(&runner->registration, &runner->agent);
@@ -657,6 +669,7 @@ static void reset_runner(struct runner *runner)
         .role = {.kind = settings->kind, .gap_ns = settings->gap_ns},
         .control = {.grace_ns = settings->is_address ? ADDRESS_GRACE_NS : settings->grace_ns},
         .subscription = {.path = settings->lock, .group = settings->group, .on_event = on_event},
+        .job = {.id = runner->registration.id, .command = settings->task.command},
         .outcome = "left",
         .idle_ns = clock_boottime_ns()};
     if (settings->kind == ROLE_STEADY) {
@@ -672,8 +685,23 @@ static void reset_runner(struct runner *runner)
     runner->subscription.context = runner;
 }
 
+static void report_job(struct runner *runner)
+{
+    // The standbys have left this period to this host.
+    if (runner->job.state == JOB_REPORT_STARTED && runner->status == RUN_NOT_LEADER) {
+        log_error("the role has ended before the command could start");
+        runner->status = RUN_STOPPED;
+        job_report_stop(&runner->job, "");
+    }
+    job_report_finish(&runner->job, &runner->agent, runner->role.group);
+}
+
+// The job's report comes first, because a stopping agent waits only for the runner's.
 static void report_outcome(struct runner *runner)
 {
+    if (runner->settings->never_waits) {
+        report_job(runner);
+    }
     if (runner->task_failure.time_ns == 0) {
         runner->task_failure.time_ns = runner->down_ns;
     }

@@ -34,8 +34,9 @@ struct run_settings {
 enum {
     RUN_NO_LOCK = 1,     // the lock was not granted, or was lost
     RUN_NO_AGENT = 3,    // the agent is unreachable; equals STATUS_NO_AGENT
+    RUN_STOPPED = 69,    // the role has ended before the command (EX_UNAVAILABLE)
+    RUN_INPUT_LOST = 69, // the command has succeeded, but may have lacked a part of its input
     RUN_NOT_LEADER = 75, // this node is not the leader (EX_TEMPFAIL)
-    RUN_INPUT_LOST = 75, // the command has succeeded, but may have lacked a part of its input
     RUN_ERROR = 125      // actorctl itself failed, as in env(1) and timeout(1)
 };
 
