@@ -116,6 +116,7 @@ def manual_run_and_cron(world: World) -> None:
         host.config.write_text(f'transport = "{world.url}"\nprofile = minimal\n{manual.block("election-groups")}')
         host.install("actorctl", f'exec {ACTORCTL} "$@"')
         host.install("backup", "echo saved")
+        host.install("curl", "exit 0")  # manual_cron_line_reports has a monitor
         stop = f"echo stop {host.name} >>{log}; exit"
         host.install("gateway", f"trap '{stop}' TERM; echo start {host.name} >>{log}; sleep 60 & wait")
         host.start_agent()
