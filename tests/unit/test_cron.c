@@ -111,6 +111,15 @@ TEST(standby_of_a_leader_with_a_job_asks_after_90_s_and_never_waits)
     ck_assert(!step(200, CRON_RUN).waits);
 }
 
+// Its runner may have registered before the group was joined again.
+TEST(run_does_not_withdraw_the_request_of_another_job)
+{
+    facts.has_job = true;
+    lead(0, "a");
+    step(10, CRON_RUN);
+    ck_assert(cron.asks);
+}
+
 TEST(disabled_standby_keeps_its_claim_for_later)
 {
     lead(0, "a");

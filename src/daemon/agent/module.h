@@ -92,6 +92,7 @@ struct agent {
     struct slices *slices; // api/slices.h
     const struct settings *settings;
     struct runners *runners;
+    struct cron_driver *cron_driver;
     struct holds *holds;
     struct hooks *hooks;
     struct monitor *monitor;
@@ -252,6 +253,7 @@ extern const struct module alerts_module;          // tells people who is missin
 extern const struct module shard_holder_module;    // releases shards once their work has stopped
 extern const struct module health_module;          // health checks
 extern const struct module runners_module;         // follows commands that run on the leader
+extern const struct module cron_module;            // lets cron runs wait for the steady role
 extern const struct module orders_module;          // stop, pause, move and the other orders
 extern const struct module monitor_module;         // keeps each group's verdict current
 extern const struct module service_monitor_module; // the service's part of the verdict

@@ -31,6 +31,7 @@ const struct module *const all_modules[] = {
     &health_module,
 #ifndef WITHOUT_SERVICE
     &runners_module,
+    &cron_module, // before the API, so that `skip` precedes `steady`
     &orders_module,
     &service_api_module,
     &service_monitor_module,

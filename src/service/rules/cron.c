@@ -148,7 +148,7 @@ static bool must_ask(const struct cron *cron, const struct cron_facts *facts)
     if (cron->first_run_ns == CRON_NEVER) {
         return false;
     }
-    if (facts->is_steady || cron->wait == CRON_HAND_OVER) {
+    if (facts->has_job || facts->is_steady || cron->wait == CRON_HAND_OVER) {
         return true;
     }
     // This node may just have given way, and its request would end the wait of the claimant's run.

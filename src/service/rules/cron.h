@@ -37,7 +37,7 @@ struct cron_facts {
     bool leader_has_job;
     bool is_steady, is_connected, is_enabled;
     bool is_barred;    // this node never leads, whatever job it gets
-    bool has_job;      // its settings give it one
+    bool has_job;      // it has asked for the role already, or its settings give it a job
     bool is_preferred; // it has `prefer` or `preempt`
 };
 

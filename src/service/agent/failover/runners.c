@@ -5,7 +5,6 @@
 
 #include "base/os/clock.h"
 #include "clean_stop.h"
-#include "cron_driver.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/stored_record.h"
 #include "daemon/base/log.h"
@@ -39,7 +38,6 @@ enum { HAND_OVER_GAPS = 7 }; // both timeouts of actor_hand_over_steady()
 struct group_runners {
     struct placer placer;
     struct service_state service;
-    struct cron cron;
     char obstacle[CONDITION_TEXT_MAX + 1];
     int latent;
     int stale_tests; // this host is not ready while its condition has this value of `tests`
@@ -381,11 +379,10 @@ static void review(uv_timer_t *timer)
     int64_t next_ns = PLACEMENT_NEVER;
     for (struct agent_group *group = agent_next_group(runners->agent, NULL); group != NULL;
          group = agent_next_group(runners->agent, group)) {
-        const int64_t cron_ns = cron_driver_review(group, &state_of(group)->cron);
         probe(group, placer_of(group)->review_ns == 0, 0);
         step(group, (struct placer_input){PLACER_REVIEW,
                                           .members = actor_members(group->actor, NULL, NULL)});
-        next_ns = MIN(next_ns, MIN(cron_ns, placer_of(group)->review_ns));
+        next_ns = MIN(next_ns, placer_of(group)->review_ns);
     }
     if (next_ns != PLACEMENT_NEVER && !uv_is_active((uv_handle_t *)timer)) {
         int64_t wait_ns = next_ns - clock_boottime_ns();
@@ -594,9 +591,6 @@ bool runners_add(struct agent_group *group, const struct runner_entry *runner)
     if (state_of(group) != NULL && !runner->is_once && !was_connected) {
         service_state_add_runner(&state_of(group)->service);
     }
-    if (state_of(group) != NULL) {
-        cron_driver_add(group, &state_of(group)->cron, runner);
-    }
     agent_group_retain_lease(group, DEPARTURE_RUNNER);
     runners_set_obstacle(group, NULL);
     return true;
@@ -670,7 +664,6 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     probe(group, false, 0);
     if (state_of(group) != NULL) {
         clean_stop_event(group, &state_of(group)->service, event);
-        cron_driver_event(group, &state_of(group)->cron, event);
     }
     if (event->type == ACTOR_EVENT_UNSTEADY && state_of(group) != NULL) {
         state_of(group)->move.until_ns = 0;
@@ -699,9 +692,6 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     if (state_of(group) != NULL &&
         clean_stop_message(group, &state_of(group)->service, payload, len)) {
         return;
-    }
-    if (state_of(group) != NULL) {
-        cron_driver_message(group, &state_of(group)->cron, sender, payload, len);
     }
     if (queried >= 0) {
         notify(group, (struct placer_input){PLACER_QUERY, .failures = queried});
@@ -766,8 +756,6 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
                 HOST_TABLE_MAX);
     state->placer.placement.is_retried = group->agent->settings->restarts_job;
     load_failure(state, group, has_memory);
-    cron_init(&state->cron);
-    group->defers_request = false;
     if (runner_table_next(&runners->table, group->settings->name, -1) >= 0) {
         agent_group_retain_lease(group, DEPARTURE_RUNNER);
     }
@@ -799,12 +787,6 @@ static void on_reloaded(void *self, const struct reload_report *report)
          group = agent_next_group(agent, group)) {
         notify(group, (struct placer_input){.type = PLACER_RELOAD});
     }
-}
-
-static void on_leave(void *self, struct agent_group *group)
-{
-    (void)self;
-    cron_driver_leave(group);
 }
 
 static void on_part(void *self, struct agent_group *group)
@@ -912,7 +894,6 @@ const struct module runners_module = {.open = open_runners,
                                       .is_stopping = is_stopping,
                                       .reload = on_reload,
                                       .reloaded = on_reloaded,
-                                      .leave = on_leave,
                                       .part = on_part,
                                       .stop = stop,
                                       .free = free_runners};

@@ -8,6 +8,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
+#include "service/agent/failover/cron_driver.h"
 #include "service/agent/failover/holds.h"
 #include "service/agent/failover/runners.h"
 #include "service/agent/incidents/incidents.h"
@@ -82,6 +83,7 @@ static const char *add(struct agent_group *group, const struct request *request,
     if (is_service(group, id)) {
         incidents_runner_returned(group);
     }
+    cron_driver_add(group, &runner);
     if (!runners_add(group, &runner)) {
         return "too many runners; stop some, or use another agent";
     }
