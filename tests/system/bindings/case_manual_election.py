@@ -209,7 +209,8 @@ def election_alerts_without_a_copy(world: World) -> None:
     """Copies that are stopped in order raise an alarm, because they are expected."""
     world.start_broker()
     phone, config = Webhook(world), world.dir / "actord.conf"
-    config.write_text(manual.block("election-expected").replace("https://ntfy.sh", phone.origin))
+    hook = manual.block("alert-phone").replace("https://ntfy.sh", phone.origin)
+    config.write_text(f'group jobs {{\nexpected = {{ "one", "two" }}\n{hook}}}\n')
     config.chmod(0o600)
     agent = world.node("agent", "-c", str(config), "--profile", "minimal", groups=[])
     copies = [start(world, name, manual.block("election-python")) for name in ("one", "two")]

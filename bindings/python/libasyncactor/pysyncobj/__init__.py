@@ -14,7 +14,28 @@
     MyCounter().inc(sync=True)
 
 All members run the replicated methods in the same order, so these methods must not use a clock, randomness or I/O.
-doc/migrating.md describes the storage and the limits. The behaviour differs from PySyncObj's as follows:
+doc/migrating.md has a complete program.
+
+A node keeps its data in one SQLite file, which journalFile names, or else fullDumpFile. The node flushes that file
+before any response. Never copy the file to another node. If you move the node and its file to a new host with a new
+address, pass renamed_from=OLD_ADDRESS. After a restart, a node's objects show the state of its last snapshot until a
+majority of the nodes is running again.
+
+Without a file, a restarted node receives the state from the others. If a majority of the nodes restarts at once, any
+call that the remaining nodes lack is lost, even if it was acknowledged. If no survivor is reachable, everything is
+lost.
+
+These are the limits:
+
+- The pickled arguments of a call may have 32 MiB, and the whole state 1 GiB. At most seven nodes vote.
+- Unpickling a stranger's data can run code. Without a password, a node therefore accepts only built-in containers,
+  standard value types such as datetime, and top-level classes from the packages that define your replicated classes.
+- If your class has an attribute that cannot be pickled, such as a socket, set it before you call super().__init__().
+  Attributes that exist by then are not replicated. If you set such an attribute later, snapshots fail.
+- Create a SyncObj after any fork(). Custom transports, encryptor, Windows and macOS are not supported.
+- Settings for buffers, batching, DNS, connections and log compaction have no effect; the module config lists them.
+
+The behaviour differs from PySyncObj's as follows:
 
 - A call is resent after a leader change and applied once, so callbacks never get DISCARDED, NOT_LEADER or
   LEADER_CHANGED.
