@@ -81,7 +81,8 @@ def resting_agent_reports_deaths_on_time(world: World) -> None:
 
 @case(seconds=600, timing=DEFAULTS, slack=0.02)
 def stall_in_a_quiet_time_kills_no_sleeper(world: World) -> None:
-    """A battery device wakes early while the broker stalls, and sleeps again unheard. Only the publisher has probed for it."""
+    """A battery device wakes early while the broker stalls, and sleeps again unheard. Only the publisher has
+    probed for it."""
     _, _, topic, tap = start_pair(world)
     began = await_rest(world, tap, "a", "b")
     report(tap, "meter", asleep=True, **{"for": 300})

@@ -37,7 +37,7 @@ static inline void blind_order_add(struct blind_order *order, bool has_lower_nam
 // Returns the number of agents before this one.
 static inline uint32_t blind_order_rank(const struct blind_order *order)
 {
-    // An agent of release 0.14.0 goes by names. With two orders, nobody might be among the first.
+    // An agent without a value goes by names. With two orders, nobody might be among the first.
     if (order->has_unknown) {
         return order->before_by_name;
     }
