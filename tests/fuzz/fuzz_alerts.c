@@ -3,6 +3,7 @@
 // agent. Each record then has a byte for the seconds that pass, one for its length, and a message.
 #include "base/util/time_units.h"
 #include "input_lines.h"
+#include "presence/alerts/alert_question.h"
 #include "presence/alerts/alert_sender.h"
 
 #include <sys/param.h>
@@ -50,6 +51,12 @@ static void receive(struct span message)
         input.sender = receiver % 2 == 0 ? "a" : "c";
         const struct alert_effects effects = step(input);
         assert(effects.send == ALERT_NONE);
+    }
+
+    struct alert_question question;
+    if (alert_question_decode(bytes, message.len, &question)) {
+        uint8_t encoded[ALERT_QUESTION_BYTES];
+        assert(alert_question_encode(&question, encoded) <= message.len);
     }
     free(bytes);
 }
