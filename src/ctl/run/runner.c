@@ -236,7 +236,8 @@ static void update_command(struct runner *runner)
         runner->registration.owes_stop = true;
         runner_registration_update(&runner->registration, &runner->agent, false, false, false);
     }
-    if (runner->settings->never_waits && runner->role.is_held) {
+    // A run that has been skipped stays so, although the role may have come since.
+    if (runner->settings->never_waits && runner->role.is_held && !runner->control.is_leaving) {
         job_report_start(&runner->job, &runner->agent, runner->registration.group);
     }
     bool was_ready = is_ready(runner);
