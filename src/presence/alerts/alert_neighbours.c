@@ -22,9 +22,11 @@ struct label {
     uint64_t hash;
     int64_t heard_ns;
     bool is_used;
-    bool has_doubt; // some name is in doubt
-    bool is_own;    // this agent has the label
-    uint8_t wanted; // the number of agents that are still to be asked
+    bool has_doubt;        // some name is in doubt
+    bool has_online;       // some name is online
+    bool has_silent_leave; // some agent has recently left instead of responding
+    bool is_own;           // this agent has the label
+    uint8_t wanted;        // the number of agents that are still to be asked
 };
 
 struct search {
@@ -94,6 +96,20 @@ static bool is_in_doubt(const struct alert_node *node)
     return node->state == ALERT_NODE_ONLINE && node->memory.questions > 0;
 }
 
+static bool has_left_silently(const struct alert_node *node, const struct alert_times *times)
+{
+    if (node->state != ALERT_NODE_OFFLINE || node->memory.questions == 0) {
+        return false;
+    }
+    return node->memory.left_ns > times->now_ns - alert_gather_ns(times);
+}
+
+// A device cannot be asked, so it inherits the doubt of an agent that has left without a response.
+static bool has_doubt(const struct label *label)
+{
+    return label->has_doubt || (label->has_silent_leave && label->has_online);
+}
+
 // A short keepalive marks a host whose alarm is urgent.
 static bool is_critical(const struct alert_node *node, const struct alert_times *times)
 {
@@ -127,6 +143,12 @@ static void count_neighbour(struct search *search, const struct alert_node *node
         labels[i]->heard_ns = MAX(labels[i]->heard_ns, node_heard_ns(node));
         if (is_in_doubt(node)) {
             labels[i]->has_doubt = true;
+        }
+        if (node->state == ALERT_NODE_ONLINE) {
+            labels[i]->has_online = true;
+        }
+        if (has_left_silently(node, search->step->times)) {
+            labels[i]->has_silent_leave = true;
         }
         if (node->is_self) {
             labels[i]->is_own = true;
@@ -190,7 +212,7 @@ static void decide(struct search *search, struct alert_node *node)
         count = 0;
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (labels[i]->has_doubt) {
+        if (has_doubt(labels[i])) {
             node->memory.waits = true;
         }
     }
