@@ -8,7 +8,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 // The bits of a world's kind.
 enum { FAULTY = 1, DIFFERING = 2, MUTING = 4, KINDS = 8 };
@@ -113,12 +112,6 @@ static void play(int kind, uint64_t seed)
         end_faults();
     }
     run_for(QUIET);
-}
-
-static uint64_t setting(const char *name, uint64_t otherwise)
-{
-    const char *text = getenv(name);
-    return text != NULL ? strtoull(text, NULL, 10) : otherwise;
 }
 
 FIXTURE(.timeout_s = TEST_NO_TIMEOUT);

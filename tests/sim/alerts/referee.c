@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Judges the receiver's messages by the true history alone.
-#include "world.h"
+#include "sites.h"
 
 #include <stdio.h>
 #include <sys/param.h>
@@ -167,6 +167,9 @@ static bool must_be_told(int name, int number, bool has_faults)
     if (absence->is_orderly || absence->joined - absence->left <= WAIT) {
         return false;
     }
+    if (world.has_sites && may_have_been_behind(name, number, has_faults)) {
+        return false;
+    }
     const int chance = next_chance(name, absence->joined);
     if (was_muted(history, absence->left, chance)) {
         return false;
@@ -218,27 +221,34 @@ static bool was_budget_spent(int time)
     return full - time > (BUDGET - 2) * INTERVAL;
 }
 
+bool is_told_in_time(int name, int number, int limit)
+{
+    const struct history *history = &world.histories[name];
+    const struct true_absence *absence = &history->absences[number];
+    const bool is_spaced = world.agents[0].facts.times.is_interval_set;
+    limit += was_unstable(history, number) ? INTERVAL : 0;
+    limit += is_spaced || was_budget_spent(limit) ? INTERVAL : 0;
+    const bool has_returned = absence->joined != 0 && absence->joined <= limit;
+    if (has_returned || was_muted(history, absence->left, limit)) {
+        return true;
+    }
+
+    // The last message before the leave may still call it missing.
+    int from = absence->left;
+    for (const struct message *m = world.log; m < world.log + world.messages; m++) {
+        from = m->composed < absence->left + LAGS ? m->composed : from;
+    }
+    return is_named_between(name, from, limit);
+}
+
 // A name that stays away is called missing in time, also if it has kept leaving before.
 void judge_delays(void)
 {
-    const bool is_spaced = world.agents[0].facts.times.is_interval_set;
     for (int name = FIRST_STATION; name < NAMES; name++) {
         const struct history *history = &world.histories[name];
         for (int i = 0; i < history->count; i++) {
-            const struct true_absence *absence = &history->absences[i];
-            int limit = absence->left + GATHER + WAIT + ASKING + world.latency;
-            limit += was_unstable(history, i) ? INTERVAL : 0;
-            limit += is_spaced || was_budget_spent(limit) ? INTERVAL : 0;
-            const bool has_returned = absence->joined != 0 && absence->joined <= limit;
-            if (has_returned || was_muted(history, absence->left, limit)) {
-                continue;
-            }
-            // The last message before the leave may still call it missing.
-            int from = absence->left;
-            for (const struct message *m = world.log; m < world.log + world.messages; m++) {
-                from = m->composed < absence->left + LAGS ? m->composed : from;
-            }
-            expect(is_named_between(name, from, limit), "a name that stays away is told in time");
+            const int limit = history->absences[i].left + GATHER + WAIT + ASKING + world.latency;
+            expect(is_told_in_time(name, i, limit), "a name that stays away is told in time");
         }
     }
 }

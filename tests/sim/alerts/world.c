@@ -2,6 +2,7 @@
 #include "world.h"
 
 #include "base/util/time_units.h"
+#include "sites.h"
 
 #include <check.h>
 #include <inttypes.h>
@@ -20,7 +21,7 @@ void expect(bool holds, const char *rule)
     }
 }
 
-__attribute__((format(printf, 1, 2))) static void trace(const char *format, ...)
+void trace(const char *format, ...)
 {
     if (getenv("TRACE") == NULL) {
         return;
@@ -39,6 +40,12 @@ int draw(int below)
     return (int)prng_below(&world.prng, (uint64_t)below);
 }
 
+uint64_t setting(const char *name, uint64_t otherwise)
+{
+    const char *text = getenv(name);
+    return text != NULL ? strtoull(text, NULL, 10) : otherwise;
+}
+
 // --- What an agent sees --------------------------------------------------------------------------
 
 bool hears(const struct agent *a)
@@ -46,21 +53,27 @@ bool hears(const struct agent *a)
     return world.now >= a->down && world.now >= a->cut && world.now >= world.outage;
 }
 
+static const struct scene *lagging_scene(const struct agent *a)
+{
+    return &world.scenes[(world.now + LAGS - a->lag) % LAGS];
+}
+
 static struct scene scene_of(const struct agent *a)
 {
-    struct scene scene = world.scenes[(world.now + LAGS - a->lag) % LAGS];
+    struct scene scene = *lagging_scene(a);
     scene.missing |= a->extra;
     if (!a->has_stations) {
         scene.forgotten |= STATIONS;
         scene.unheard &= ~(unsigned)STATIONS;
     }
+    scene.excused = scene.missing & scene.muted;
     scene.missing &= ~(scene.muted | scene.forgotten);
     return scene;
 }
 
 unsigned view_of(const struct agent *a)
 {
-    return scene_of(a).missing | (world.now < a->caught_up ? PHANTOM : 0);
+    return (scene_of(a).missing & ~a->behind) | (world.now < a->caught_up ? PHANTOM : 0);
 }
 
 static enum alert_status status_in(const struct scene *scene, unsigned bit)
@@ -116,7 +129,8 @@ static void survey(struct agent *a, const struct scene *scene)
     const struct alert_times *times = &a->facts.times;
     const int64_t horizon_ns = alert_horizon_ns(times, a->sender.last.covered_ns);
     for (int i = 0; i < NAMES; i++) {
-        const enum alert_status status = status_in(scene, 1U << i);
+        const enum alert_status status =
+            (a->behind & 1U << i) != 0 ? ALERT_BEHIND : status_in(scene, 1U << i);
         if (a->is_current) {
             alert_name_note(&a->names[i], times, status, times->now_ns);
         } else {
@@ -164,10 +178,9 @@ static void update_facts(struct agent *a)
     facts->times.now_ns = world.now * NS_PER_S;
     const bool is_same = memcmp(&scene, &a->seen_scene, sizeof scene) == 0 &&
                          hears(a) == facts->is_hearing && is_caught_up == a->is_current;
-    if (is_same && facts->times.now_ns < facts->news.review_ns) {
+    if (is_same && facts->times.now_ns < MIN(facts->news.review_ns, a->site_deadline_ns)) {
         return;
     }
-    const unsigned names = view_of(a);
     a->deadline_ns = 0;
     a->seen_scene = scene;
     facts->is_hearing = hears(a);
@@ -175,6 +188,11 @@ static void update_facts(struct agent *a)
     facts->sees_station_agent = sees_station_agent(a, &scene);
     facts->has_pending_leave = (scene.leave_pending & ~scene.muted & ~scene.forgotten) != 0;
     facts->is_muted = (scene.muted & 1U << (a - world.agents)) != 0;
+    a->site_deadline_ns = ALERT_NEVER;
+    if (world.has_sites && is_caught_up) {
+        apply_site_rules(a, lagging_scene(a));
+    }
+    const unsigned names = view_of(a);
     facts->missing =
         (struct alert_set){names, (uint32_t)__builtin_popcount(names),
                            (uint32_t)__builtin_popcount(scene.unheard), a->has_stations};
@@ -202,6 +220,7 @@ void restart(struct agent *a, int seconds, enum agent_file file)
     a->down = world.now + seconds;
     a->restarted = world.now;
     a->message.time = 0;
+    a->behind = a->sites.overheard.count = 0;
     a->is_current = a->facts.is_caught_up = false;
     a->facts.times.now_ns = world.now * NS_PER_S;
     a->facts.news = (struct alert_news){.alarm_ns = ALERT_NEVER, .other_ns = ALERT_NEVER};
@@ -248,6 +267,7 @@ static struct message compose(const struct agent *a, bool is_blind)
     for (int i = 0; i < NAMES && !is_blind; i++) {
         const unsigned items = alert_items(&a->knowledge, a->names, (uint32_t)i, times);
         const unsigned unstable = ALERT_ITEM_KEEPS_LEAVING | ALERT_ITEM_STAYS_AWAY;
+        message.gone |= (items & (ALERT_ITEM_NEW | ALERT_ITEM_AGAIN)) != 0 ? 1U << i : 0;
         message.back |= (items & ALERT_ITEM_BACK) != 0 ? 1U << i : 0;
         message.was_away |= (items & ALERT_ITEM_WAS_AWAY) != 0 ? 1U << i : 0;
         message.keeps_leaving |= (items & unstable) != 0 ? 1U << i : 0;
@@ -401,8 +421,10 @@ static bool is_unheard(const struct agent *a, const struct scene *before)
 
 static struct scene next_scene(const struct scene *before)
 {
-    struct scene scene = {
-        .muted = world.muted, .leave_pending = world.leave_pending, .forgotten = world.forgotten};
+    struct scene scene = {.muted = world.muted,
+                          .leave_pending = world.leave_pending,
+                          .asleep = world.asleep,
+                          .forgotten = world.forgotten};
     unsigned agents = 0;
     hear_stations(&scene, before);
     FOR_AGENTS (a) {
@@ -452,10 +474,14 @@ void run_for(int seconds)
 {
     for (int i = 0; i < seconds; i++) {
         const struct scene before = world.scenes[world.now++ % LAGS];
+        if (world.has_sites) {
+            advance_sites();
+        }
         const struct scene scene = next_scene(&before);
         const bool has_changed = memcmp(&scene, &before, sizeof scene) != 0;
         if (has_changed) {
-            trace("missing %x, muted %x", scene.missing, scene.muted);
+            trace("missing %x, muted %x, leaving %x, asleep %x", scene.missing, scene.muted,
+                  scene.leave_pending, scene.asleep);
         }
         for (int name = 0; name < NAMES && has_changed; name++) {
             record_history(name, &before, &scene);

@@ -21,7 +21,7 @@ enum { STATIONS = PHANTOM - STATION };
 
 struct message {
     int from, composed, time;
-    unsigned names, back, was_away, keeps_leaving;
+    unsigned names, gone, back, was_away, keeps_leaving;
     int blind_for; // the length of a blindness that the message states
     bool is_blind, is_provisional, names_mutes;
     bool is_lossy; // its sender may have missed the receiver's response
@@ -29,7 +29,8 @@ struct message {
 
 // What the register says in one second.
 struct scene {
-    unsigned missing, stopped, muted, leave_pending, forgotten, running, unheard;
+    unsigned missing, stopped, muted, leave_pending, asleep, forgotten, running, unheard;
+    unsigned excused; // in an agent's view, the names that are muted and offline
 };
 
 struct true_absence {
@@ -65,6 +66,10 @@ struct agent {
     int deaf;               // the last time at which it did not hear
     struct message message; // in flight until its `time`, unless that is 0
     int64_t deadline_ns;
+    // For sites.h:
+    struct alert_sites sites;
+    unsigned behind;
+    int64_t site_deadline_ns;
 };
 
 struct tells {
@@ -80,6 +85,9 @@ struct world {
     struct agent agents[AGENTS_MAX];
     unsigned dead, muted, leave_pending, forgotten; // the tests set these
     int endless_mute;                               // since when there is one; 0: there is none
+    bool has_sites; // sites.h sets `dead` and `leave_pending` instead, and these:
+    unsigned asleep;
+    int questions;
     struct scene scenes[LAGS];
     struct history histories[NAMES];
     int outage;  // until when the broker is down
@@ -108,7 +116,10 @@ extern struct world world;
     for (struct agent * (a) = world.agents; (a) < world.agents + world.count; (a)++)
 
 void expect(bool holds, const char *rule);
+__attribute__((format(printf, 1, 2))) void trace(const char *format, ...);
 int draw(int below);
+// Returns a number from the environment.
+uint64_t setting(const char *name, uint64_t otherwise);
 
 void open_world(uint64_t seed, int count);
 void run_for(int seconds);
@@ -125,6 +136,10 @@ unsigned view_of(const struct agent *a);
 bool is_true(void);
 // Whether its sender has lost its file since, and no name is missing, so that no repeat comes.
 bool is_beyond_repeats(void);
+
+// Whether a message has called the name missing by `limit`, or that absence needs no such message.
+// The budget, an interval that is set and flapping each add to the limit.
+bool is_told_in_time(int name, int number, int limit);
 
 // These fail the test. The world calls the first in each second, and the others for each message
 // that is composed.
