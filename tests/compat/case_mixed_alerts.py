@@ -6,12 +6,13 @@ import json
 import os
 
 from cases import case
-from clock import check
+from clock import check, now, require_virtual_clock
 from previous import previous_actord
 from processes import ACTORD
+from sites import ALERT_WAIT, AT_ONCE, STATION_LEAVE_AFTER, Sites, labels
 from subscriber import Subscriber, stored_agent
 from webhook_server import Webhook
-from world import STEADY
+from world import DEFAULTS, STEADY
 
 OPTIONS = ("--stations", "--leave-after=0", "--alert-wait=1", "--alert-interval=1")
 
@@ -84,5 +85,22 @@ def mixed_alerts(world):
         topic.expect("leave", [station.name])
 
 
+def mixed_site_delays_no_alarm(world):
+    """An agent of the previous release does not answer as a neighbour, so no alarm may wait for it."""
+    require_virtual_clock()
+    world.start_broker()
+    sites, old = Sites(world, section="stations = true\n"), previous_actord()
+    sites.add("gw", labels(site="east"), program=old)
+    sites.add("till", labels(site="east", via="gw"))
+    sites.add("desk", labels(site="east", via="gw"), program=old)
+    sites.connect("pump", site="east", via="gw")
+    sites.expect_silence(now() + 2 * ALERT_WAIT)
+
+    sites.expect_alarm("New: till.", by=sites.send_wills("till") + ALERT_WAIT + AT_ONCE)
+    sites.expect_alarm("New: pump.", by=sites.send_wills("pump") + STATION_LEAVE_AFTER + ALERT_WAIT + AT_ONCE)
+    sites.expect_alarm("New: desk.", by=sites.send_wills("desk") + ALERT_WAIT + AT_ONCE)
+
+
 if os.environ.get("MIXED") == "yes":
     case(seconds=35, timing=STEADY, long_lease=True)(mixed_alerts)
+    case(seconds=15, timing=DEFAULTS, slack=0.05)(mixed_site_delays_no_alarm)
