@@ -4,6 +4,7 @@
 #define PRESENCE_ALERT_SITE_PARTS_H
 
 #include "alert_sites.h"
+#include "base/util/time_units.h"
 
 #include <sys/param.h>
 
@@ -60,7 +61,11 @@ static inline void site_note_question(struct alert_site_memory *memory, int64_t 
 }
 
 // Requests a step in time to notice a heartbeat.
-void site_review_soon(struct site_step *step);
+static inline void site_review_soon(struct site_step *step)
+{
+    const int64_t pause_ns = MAX(step->times->wait_ns / SITE_REVIEWS_PER_WAIT, NS_PER_S);
+    site_review_at(step, step->times->now_ns + pause_ns);
+}
 
 // alert_gateways.c: sets `has_gateway`, `dependant_heard_ns` and the number of names behind each
 // node.

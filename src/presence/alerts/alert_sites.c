@@ -3,8 +3,6 @@
 // (alert_neighbours.c).
 #include "alert_site_parts.h"
 
-#include "base/util/time_units.h"
-
 void alert_site_memory_init(struct alert_site_memory *memory)
 {
     *memory = (struct alert_site_memory){.absent_ns = ALERT_LONG_AGO,
@@ -26,12 +24,6 @@ static bool needs_memory(const struct alert_node *node)
         return true;
     }
     return memory->asked_ns != ALERT_LONG_AGO || memory->responded_ns != ALERT_LONG_AGO;
-}
-
-void site_review_soon(struct site_step *step)
-{
-    const int64_t pause_ns = MAX(step->times->wait_ns / SITE_REVIEWS_PER_WAIT, NS_PER_S);
-    site_review_at(step, step->times->now_ns + pause_ns);
 }
 
 static void note_return(struct alert_site_memory *memory, int64_t absent_ns, int64_t returned_ns)
