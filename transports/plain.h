@@ -53,6 +53,9 @@ struct actor_plain_ops {
     void (*take_large_packets)(struct actor_transport *connection);
     // Reconnects without the delay that short-lived connections have earned. Call from down().
     void (*excuse_loss)(struct actor_transport *connection);
+    // Like count_bytes() of actor_transport_info, for a witness. Includes its probes.
+    void (*count_witness_bytes)(struct actor_transport *witness, uint64_t *sent,
+                                uint64_t *received);
 };
 
 #endif

@@ -2,6 +2,7 @@
 // A client: a plain connection to the broker of a link.
 #include "asyncactor/client.h"
 #include "lib/link/link.h"
+#include "lib/link/traffic.h"
 #include "lib/private/agent_calls.h"
 #include "transports/plain.h"
 
@@ -288,6 +289,7 @@ void actor_client_free(struct actor_client *client)
 {
     if (client != NULL) {
         LINK_LOCK_SCOPE(client->link);
+        traffic_collect(held, &client->slot, client->slot.info->count_bytes);
         LIST_REMOVE(&client->slot, entry);
         held->closing_members++;
         client->slot.ops->close(client->slot.transport, true);

@@ -295,15 +295,11 @@ static bool must_repeat_for_fork(const struct actor_transport *transport,
 void mqtt_connection_accepted(struct actor_transport *transport, const struct mqtt_item *item)
 {
     char found[HOST_REASON_MAX];
-    transport->earlier_traffic.sent += transport->traffic.sent;
-    transport->earlier_traffic.received += transport->traffic.received;
-    transport->traffic = (struct mqtt_traffic){0};
+    mqtt_meter_follow(&transport->meter, item->fd, item->port);
     transport->is_refused = false;
     if (!transport->plain.is_refusal_fatal) {
         transport->pace.refused_ms = 0;
     }
-    transport->socket_fd = item->fd;
-    transport->socket_port = item->port;
     transport->limits = item->limits;
     mqtt_negotiation_merge_limits(&transport->negotiation, &transport->limits);
     // Ping the broker with a dummy SUBSCRIBE at first, to which every usable broker responds.

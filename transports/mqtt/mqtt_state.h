@@ -122,9 +122,7 @@ struct actor_transport {
     int64_t confirmed_ns;    // send time of the newest acknowledged request
     // When test packets were last sent because the broker had not sent a packet back; 0: none sent.
     int64_t reprobed_ns;
-    int socket_fd; // of the last connection, if `socket_port` is not 0
-    unsigned socket_port;
-    struct mqtt_traffic traffic, earlier_traffic; // of that connection, and of all before it
+    struct mqtt_meter meter; // includes the guard's trials
     struct host_status reported;
     struct channel_entry *groups;
     struct channel_table topics;   // `groups`, indexed by name

@@ -63,8 +63,8 @@ void mqtt_plain_check_backlog(struct actor_transport *transport)
     if (transport->state != UP) {
         return;
     }
-    bool is_socket_full = transport->socket_port != 0 &&
-                          mqtt_socket_count_unread(transport->socket_fd) > BACKLOG_BYTES;
+    bool is_socket_full =
+        transport->meter.port != 0 && mqtt_socket_count_unread(transport->meter.fd) > BACKLOG_BYTES;
     if (!is_socket_full && !mqtt_worker_has_backlog(transport->worker)) {
         return;
     }

@@ -193,6 +193,7 @@ static void note_acknowledgement(struct guarded *topic, const struct actor_trans
 static void end_trial(struct mqtt_guard *guard)
 {
     if (guard->trial != NULL) {
+        mqtt_meter_add(&guard->transport->meter, mqtt_meter_read(&guard->trial->meter));
         guard->info->ops->close(guard->trial, guard->closed != NULL);
         uv_async_send(&guard->transport->wakeup); // the link may wait for the test of its login
     }

@@ -53,6 +53,7 @@ static void handle(struct witness *witness, const struct mqtt_item *item)
                  item->code < 0 ? witness->tried : "");
     }
     if (item->type == MQTT_CONNECT && item->code == 0) {
+        mqtt_meter_follow(&witness->probe.meter, item->fd, item->port);
         witness_probe_note_login(&witness->probe, item->text);
         config->host_ops->up(config->host);
     } else if (item->type == MQTT_CONNECT && item->code > 0) {
@@ -182,6 +183,13 @@ void mqtt_witness_request(struct actor_transport *transport)
 const char *mqtt_witness_address(const struct actor_transport *transport)
 {
     return ((const struct witness *)transport)->probe.address;
+}
+
+void mqtt_witness_count_bytes(struct actor_transport *transport, uint64_t *sent, uint64_t *received)
+{
+    const struct mqtt_traffic traffic = mqtt_meter_read(&witness_of(transport)->probe.meter);
+    *sent = traffic.sent;
+    *received = traffic.received;
 }
 
 enum actor_tls_state mqtt_witness_tls_state(struct actor_transport *transport, char *text,

@@ -17,6 +17,8 @@ void mqtt_witness_request(struct actor_transport *transport);
 const char *mqtt_witness_address(const struct actor_transport *transport);
 enum actor_tls_state mqtt_witness_tls_state(struct actor_transport *transport, char *text,
                                             size_t size);
+void mqtt_witness_count_bytes(struct actor_transport *transport, uint64_t *sent,
+                              uint64_t *received);
 void mqtt_witness_close(struct actor_transport *transport, bool orderly);
 
 #endif

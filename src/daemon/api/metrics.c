@@ -4,8 +4,10 @@
 #include "api.h"
 #include "base/os/clock.h"
 #include "daemon/agent/agent.h"
+#include "daemon/agent/events_link.h"
 #include "daemon/register/register_query.h"
 #include "daemon/verdict/monitor.h"
+#include "lib/private/agent_calls.h"
 
 #include "asyncactor/voting.h"
 
@@ -286,18 +288,6 @@ static void print_transport_received(void *out, const struct actor_transport_sta
     fprintf(out, "} %" PRIu64 "\n", state->received);
 }
 
-static void print_sent_bytes(void *out, const struct actor_transport_state *state)
-{
-    print_labelled(out, "transport_sent_bytes_total", "url", state->url);
-    fprintf(out, "} %" PRIu64 "\n", state->sent_bytes);
-}
-
-static void print_received_bytes(void *out, const struct actor_transport_state *state)
-{
-    print_labelled(out, "transport_received_bytes_total", "url", state->url);
-    fprintf(out, "} %" PRIu64 "\n", state->received_bytes);
-}
-
 static void print_transports(FILE *out, const struct actor_link *link)
 {
     metrics_header(out, "transport_up", "gauge",
@@ -307,12 +297,65 @@ static void print_transports(FILE *out, const struct actor_link *link)
     actor_link_transports(link, print_transport_outages, out);
     metrics_header(out, "transport_received_total", "counter", "Packets received on this link.");
     actor_link_transports(link, print_transport_received, out);
+}
+
+// Bytes by URL. Several connections may have one URL, and Prometheus rejects a repeated series.
+struct traffic {
+    json_t *sent, *received;
+};
+
+static void add_bytes(json_t *sums, const char *url, uint64_t bytes)
+{
+    const json_int_t sum = json_integer_value(json_object_get(sums, url)) + (json_int_t)bytes;
+    json_object_set_new_nocheck(sums, url, json_integer(sum));
+}
+
+static void add_traffic(void *context, const char *url, uint64_t sent, uint64_t received)
+{
+    const struct traffic *traffic = context;
+    add_bytes(traffic->sent, url, sent);
+    add_bytes(traffic->received, url, received);
+}
+
+static void add_transport(void *traffic, const struct actor_transport_state *state)
+{
+    add_traffic(traffic, state->url, state->sent_bytes, state->received_bytes);
+}
+
+static void add_link(struct traffic *traffic, struct actor_link *link)
+{
+    actor_link_transports(link, add_transport, traffic);
+    link_visit_side_traffic(link, add_traffic, traffic);
+}
+
+static void print_bytes(FILE *out, const char *name, json_t *sums)
+{
+    const char *url;
+    const json_t *bytes;
+    json_object_foreach(sums, url, bytes)
+    {
+        print_labelled(out, name, "url", url);
+        fprintf(out, "} %" JSON_INTEGER_FORMAT "\n", json_integer_value(bytes));
+    }
+}
+
+static void print_traffic(FILE *out, const struct agent *agent)
+{
+    struct traffic traffic = {json_object(), json_object()};
+    add_link(&traffic, agent->link);
+    if (agent->events_link != NULL) {
+        add_link(&traffic, events_link_of(agent->events_link, agent));
+    }
+
     metrics_header(out, "transport_sent_bytes_total", "counter",
-                   "Bytes sent on this MQTT or UDP link, with IP headers.");
-    actor_link_transports(link, print_sent_bytes, out);
-    metrics_header(out, "transport_received_bytes_total", "counter",
-                   "Bytes received on this MQTT or UDP link, with IP headers.");
-    actor_link_transports(link, print_received_bytes, out);
+                   "Bytes sent on all connections to this MQTT or UDP address, with IP headers.");
+    print_bytes(out, "transport_sent_bytes_total", traffic.sent);
+    metrics_header(
+        out, "transport_received_bytes_total", "counter",
+        "Bytes received on all connections to this MQTT or UDP address, with IP headers.");
+    print_bytes(out, "transport_received_bytes_total", traffic.received);
+    json_decref(traffic.sent);
+    json_decref(traffic.received);
 }
 
 static void print_link(FILE *out, struct agent *agent)
@@ -340,6 +383,7 @@ char *metrics_text(struct agent *agent, const struct metrics *metrics)
     }
     print_link(out, agent);
     print_transports(out, agent->link);
+    print_traffic(out, agent);
     print_verdicts(out, agent);
     print_groups(out, agent, metrics);
     print_stations(out, agent);

@@ -20,6 +20,7 @@ struct transport_slot {
     char reason[ERROR_MESSAGE_MAX]; // why the transport is down
     uint64_t received, outages;
     int64_t received_ns;
+    uint64_t collected_sent, collected_received; // the bytes that traffic_collect() has taken
 };
 
 // Initializes `slot` for transport number `index` of the link's `config`, which must outlive

@@ -2,6 +2,8 @@
 #include "group_voting.h"
 
 #include "group.h"
+#include "lib/link/traffic.h"
+#include "transports/plain.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,6 +19,12 @@ static void step(struct voting *voting, struct input input)
     }
 }
 
+static void collect_traffic(struct voting *voting)
+{
+    const struct actor_transport_info *info = actor_transport_describe(voting->settings.url.scheme);
+    traffic_collect(voting->link, &voting->witness, info->plain->count_witness_bytes);
+}
+
 static void on_up(void *host)
 {
     struct voting *voting = host;
@@ -24,6 +32,7 @@ static void on_up(void *host)
              "%s: connected to the witness %s", voting->group->group, voting->settings.url.text);
     voting->failure[0] = '\0';
     voting->witness.is_up = true;
+    collect_traffic(voting);
     step(voting, (struct input){.type = INPUT_WITNESS_UP});
 }
 
@@ -45,6 +54,7 @@ static void on_down(void *host, const char *reason)
 
 static void on_answer(void *host, int64_t sent_ns)
 {
+    collect_traffic(host);
     step(host, (struct input){.type = INPUT_WITNESS_ANSWER, .sent_ns = sent_ns});
 }
 
@@ -75,6 +85,7 @@ static bool on_probed(void *host, const char *failure, bool has_moved)
     struct voting *voting = host;
     bool may_move =
         engine_voting_status(actor_of(voting->group)->engine, clock_boottime_ns()).silent == 0;
+    collect_traffic(voting);
     report_probe(voting, failure, has_moved);
     return may_move;
 }

@@ -129,6 +129,7 @@ struct actor_link {
     struct announcer announcer;
     struct transport_slot slots[BOND_MAX];
     LIST_HEAD(, transport_slot) clients; // the connections of client.h
+    SLIST_HEAD(, traffic_sum) traffic;   // see traffic.h
     struct peer_query peer_query;
     struct stale_records stale_records;
     struct namesake namesake;

@@ -4,6 +4,7 @@
 #include "link.h"
 #include "base/format/url.h"
 #include "lib/seal/seal.h"
+#include "traffic.h"
 #include "transports/transports.h"
 
 #include <errno.h>
@@ -737,6 +738,7 @@ static void free_link(struct actor_link *link)
     link_lock_destroy(link);
     seal_free(link->seal);
     bond_free(link->bond);
+    traffic_free(link);
     link_config_wipe(&link->config);
     free(link);
 }

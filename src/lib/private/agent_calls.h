@@ -50,6 +50,11 @@ void client_serve_watches(struct actor_client *client);
 // client then reconnects without a backoff.
 void client_excuse_loss(struct actor_client *client);
 
+// Reports, once for each URL, the bytes of the connections that actor_link_transports() does not
+// count: clients, witnesses and a station's stand-in. Closed ones stay included.
+typedef void link_traffic_fn(void *context, const char *url, uint64_t sent, uint64_t received);
+void link_visit_side_traffic(struct actor_link *link, link_traffic_fn *visit, void *context);
+
 // What a node needs its turns for (rule S10).
 enum turn_need {
     TURNS_KEPT,  // not for work, but it takes them anyway; an agent's default

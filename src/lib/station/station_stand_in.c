@@ -2,6 +2,7 @@
 #include "station_stand_in.h"
 
 #include "asyncactor/presence.h"
+#include "lib/link/traffic.h"
 #include "station_uplink.h"
 #include "transports/plain.h"
 
@@ -52,6 +53,11 @@ static void on_timer(uv_timer_t *timer)
     bool has_ended = actor_link_dispatch(stand_in->link) != ACTOR_OK;
     int timeout_ms = actor_link_timeout_ms(stand_in->link);
     uv_timer_stop(timer);
+    if (link_is_open(stand_in->link)) {
+        struct transport_slot *connection = stand_in->link->slots;
+        traffic_collect(stand_in->station_link, connection, connection->info->count_bytes);
+    }
+
     if (has_ended && stand_in->station == NULL) {
         uv_close((uv_handle_t *)&stand_in->poll, on_poll_closed);
         return;

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 enum { TIMEOUT_MS = 3000, CONNACK = 0x20 };
+enum { RESET_BYTES = 52 }; // the segment that ends a probe, and is half of what a short one sends
 
 struct probe {
     struct mqtt_broker broker;
@@ -107,6 +108,8 @@ static void probe_network(struct probe *probe)
     if (probe->report.depth == PROBE_SESSION) {
         probe_session(probe, fd);
     }
+    mqtt_socket_count_bytes(fd, &probe->report.traffic);
+    probe->report.traffic.sent += RESET_BYTES;
     close(fd);
 }
 

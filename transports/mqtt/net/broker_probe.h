@@ -5,6 +5,7 @@
 #define TRANSPORTS_MQTT_NET_BROKER_PROBE_H
 
 #include "base/os/background.h"
+#include "broker_socket.h"
 #include "tls.h"
 
 enum probe_depth {
@@ -35,6 +36,7 @@ struct probe_report {
     enum probe_outcome outcome;
     char failure[MQTT_TLS_TEXT_BYTES];
     struct mqtt_expiry expiry;
+    struct mqtt_traffic traffic;
 };
 
 typedef void broker_probe_fn(void *context, const struct probe_report *report);

@@ -220,13 +220,13 @@ void mqtt_socket_close_inherited(struct mqtt_socket *socket)
     socket->candidate_count = 0;
 }
 
-bool mqtt_socket_count_bytes(int fd, unsigned port, struct mqtt_traffic *traffic)
+bool mqtt_socket_count_bytes(int fd, struct mqtt_traffic *traffic)
 {
     enum { IPV4_BYTES = 52, IPV6_BYTES = 72 }; // with TCP timestamps, as Linux sends them
     struct tcp_info info = {0};
     int family = AF_INET;
     socklen_t len = sizeof info, family_len = sizeof family;
-    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 || local_port(fd) != port) {
+    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0) {
         return false;
     }
     getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &family, &family_len);
@@ -234,6 +234,45 @@ bool mqtt_socket_count_bytes(int fd, unsigned port, struct mqtt_traffic *traffic
     traffic->sent = info.tcpi_bytes_sent + header * info.tcpi_segs_out;
     traffic->received = info.tcpi_bytes_received + header * info.tcpi_segs_in;
     return true;
+}
+
+void mqtt_meter_follow(struct mqtt_meter *meter, int fd, unsigned port)
+{
+    mqtt_meter_add(meter, meter->last);
+    meter->last = (struct mqtt_traffic){0};
+    meter->fd = fd;
+    meter->port = port;
+}
+
+void mqtt_meter_add(struct mqtt_meter *meter, struct mqtt_traffic traffic)
+{
+    meter->others.sent += traffic.sent;
+    meter->others.received += traffic.received;
+}
+
+static void update_meter(struct mqtt_meter *meter)
+{
+    struct mqtt_traffic now;
+    // Paho may have closed the descriptor, which then may belong to another connection.
+    if (!mqtt_socket_count_bytes(meter->fd, &now) || local_port(meter->fd) != meter->port) {
+        meter->port = 0;
+        return;
+    }
+    // That connection may even have the same port.
+    if (now.sent < meter->last.sent || now.received < meter->last.received) {
+        meter->port = 0;
+        return;
+    }
+    meter->last = now;
+}
+
+struct mqtt_traffic mqtt_meter_read(struct mqtt_meter *meter)
+{
+    if (meter->port != 0) {
+        update_meter(meter);
+    }
+    return (struct mqtt_traffic){.sent = meter->others.sent + meter->last.sent,
+                                 .received = meter->others.received + meter->last.received};
 }
 
 int mqtt_socket_count_unread(int fd)

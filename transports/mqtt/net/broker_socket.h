@@ -13,6 +13,13 @@ struct mqtt_traffic {
     uint64_t sent, received;
 };
 
+// The traffic of a series of connections. Zero-initialize before use.
+struct mqtt_meter {
+    int fd; // of the last connection, if `port` is not 0
+    unsigned port;
+    struct mqtt_traffic last, others;
+};
+
 enum { MQTT_CANDIDATES_MAX = 16 };
 
 struct mqtt_socket {
@@ -56,9 +63,18 @@ void mqtt_socket_prepare_close(struct mqtt_socket *socket);
 // it was not identified, closes all that matched. Async-signal-safe.
 void mqtt_socket_close_inherited(struct mqtt_socket *socket);
 
-// Reads the bytes that the connection `fd` has sent and received, with IP and TCP headers. Returns
-// false unless its local port is `port`, because Paho may have closed the descriptor.
-bool mqtt_socket_count_bytes(int fd, unsigned port, struct mqtt_traffic *traffic);
+// Reads the bytes that the connection `fd` has sent and received, with IP and TCP headers.
+bool mqtt_socket_count_bytes(int fd, struct mqtt_traffic *traffic);
+
+// Turns to the next connection, whose local port is `port`, or 0 if its socket is unknown.
+void mqtt_meter_follow(struct mqtt_meter *meter, int fd, unsigned port);
+
+// Adds the traffic of a connection that the meter does not follow.
+void mqtt_meter_add(struct mqtt_meter *meter, struct mqtt_traffic traffic);
+
+// Returns the sum of all connections. The kernel's counters vanish with the socket, so also call
+// this whenever the connection has been active.
+struct mqtt_traffic mqtt_meter_read(struct mqtt_meter *meter);
 
 // Returns the bytes that wait to be read, or 0 after an error.
 int mqtt_socket_count_unread(int fd);

@@ -68,6 +68,7 @@ static void on_probed(void *context, const struct probe_report *report)
     uint64_t elapsed_ms = uv_now(probe->config->loop) - probe->started_ms;
     bool has_moved = false;
     probe->job = NULL;
+    mqtt_meter_add(&probe->meter, report->traffic);
     probe->has_failed = !judge(probe, report);
     // Back off while sessions fail, because the broker logs each of them.
     bool backs_off = probe->has_failed && report->outcome != PROBE_UNREACHABLE;

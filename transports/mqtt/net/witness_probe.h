@@ -17,6 +17,7 @@ struct witness_probe {
     struct mqtt_addresses addresses; // of the last lookup that succeeded
     struct mqtt_broker broker;
     struct background *job;
+    struct mqtt_meter meter; // of the probes; the owner lets it follow the vote's connection
     uint64_t started_ms, backoff_ms;
     uint64_t session_ms;         // when the next PROBE_SESSION is due
     struct probe_report session; // the last one
