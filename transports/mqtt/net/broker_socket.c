@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "broker_socket.h"
 #include "transports/common/forks.h"
+#include "transports/common/host.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -116,22 +117,49 @@ static void add_candidate(struct mqtt_socket *socket, int fd, unsigned port)
     forks_unblock();
 }
 
+// Returns how many bytes this process has read from the connection `fd`.
+static int64_t count_read_bytes(int fd)
+{
+    struct tcp_info info = {0};
+    socklen_t len = sizeof info;
+    getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len);
+    return (int64_t)info.tcpi_bytes_received - mqtt_socket_count_unread(fd);
+}
+
+// Connections that begin together run the same handshake. Paho reports each as soon as it has read
+// the CONNACK, so the caller's has read the most of those that are not identified yet. A program,
+// however, may have sockets of its own, so there all rank the same.
+static int64_t rank_candidate(int fd)
+{
+    return host_is_agent() ? count_read_bytes(fd) : 0;
+}
+
 void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address *peers,
                            size_t count)
 {
-    unsigned port;
-    int fd, found = 0;
     DIR *descriptors = open_descriptors();
     if (descriptors == NULL) {
         return;
     }
+
+    int64_t best_rank = INT64_MIN;
+    unsigned port;
+    int fd;
     while ((fd = next_socket(descriptors, &port)) >= 0) {
         bool is_old = (socket->old_ports[port / 8] & 1U << port % 8) != 0;
-        if (!is_old && is_connected_to(fd, peers, count) && !has_linger(fd)) {
-            fcntl(fd, F_SETFD, FD_CLOEXEC);
-            mqtt_socket_disable_delay(fd);
-            add_candidate(socket, fd, port);
-            socket->fd = ++found == 1 ? fd : -1;
+        if (is_old || !is_connected_to(fd, peers, count) || has_linger(fd)) {
+            continue;
+        }
+        fcntl(fd, F_SETFD, FD_CLOEXEC);
+        mqtt_socket_disable_delay(fd);
+        add_candidate(socket, fd, port);
+
+        const int64_t rank = rank_candidate(fd);
+        if (rank == best_rank) {
+            socket->fd = -1;
+        } else if (rank > best_rank) {
+            socket->fd = fd;
+            best_rank = rank;
         }
     }
     closedir(descriptors);

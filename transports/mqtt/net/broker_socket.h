@@ -40,7 +40,8 @@ struct mqtt_socket {
 void mqtt_socket_prepare(struct mqtt_socket *socket);
 
 // Finds the socket that Paho has just connected to one of `peers`, and sets close-on-exec and
-// TCP_NODELAY on it. If several new sockets match, all get the options, and `socket->fd` stays -1.
+// TCP_NODELAY on it. If several new sockets match, all get the options, and `socket->fd` stays -1
+// unless they can be told apart.
 void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address *peers,
                            size_t count);
 
