@@ -7,6 +7,7 @@
 #include "base/util/time_units.h"
 #include "check_lease.h"
 #include "check_members.h"
+#include "check_register.h"
 #include "check_station.h"
 #include "check_strict.h"
 #include "check_voting.h"
@@ -334,6 +335,7 @@ bool check_run(const struct settings *settings)
         } else {
             print_group(settings, &settings->groups[i]);
         }
+        check_register_print(settings, &settings->groups[i]);
     }
     print_retries(settings);
     print_settings(settings);

@@ -5,6 +5,7 @@
 #include "base/util/time_units.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
+#include "wire_sizes.h"
 
 #include "asyncactor/transport.h"
 #include "asyncactor/voting.h"
@@ -12,7 +13,6 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#define KEEPALIVE_DEFAULT_NS (5 * NS_PER_S)
 #define RECONNECTION_NS (1200 * NS_PER_MS) // from the broker's return to an acknowledged heartbeat
 #define KILL_MARGIN_NS (50 * NS_PER_MS)    // as in ctl/role/deadline.c
 
@@ -40,7 +40,7 @@ static struct lease_times times_of(const struct settings *settings,
     int64_t heartbeat_ns = actor_config_steady_time(group->config, ACTOR_TIME_HEARTBEAT);
     int64_t keepalive_ns = 0;
     if (transport_of(settings)->ops->proves) {
-        keepalive_ns = settings->keepalive_ns > 0 ? settings->keepalive_ns : KEEPALIVE_DEFAULT_NS;
+        keepalive_ns = wire_keepalive_ns(settings);
     }
 
     // A leader with a command renews a short lease more often (rule L3).

@@ -2,38 +2,22 @@
 #include "check_station.h"
 
 #include "base/util/time_units.h"
-#include "daemon/config/raw_values.h"
+#include "wire_sizes.h"
 
-#include <limits.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
-#include <unistd.h>
 
-enum { DAY_S = 86400, MONTH_DAYS = 30, NAT_TIMEOUT_S = 240 };
+enum { NAT_TIMEOUT_S = 240 };
 
 // Bytes on the wire. Each exchange ends with a bare acknowledgement of TCP.
 enum {
-    HEADERS = 52, // IPv4, and TCP with timestamps
-    PING_BYTES = 3 * HEADERS + 4,
-    REPORT_BYTES = 2 * HEADERS + 42, // with the expiry, and without the topic
-    PUBACK_BYTES = HEADERS + 6,
-    BEACON_BYTES = 2 * HEADERS + 66, // among two agents with short names
+    REPORT_BYTES = 2 * WIRE_HEADERS + 42, // with the expiry, and without the topic
+    BEACON_BYTES = 2 * WIRE_HEADERS + 66, // among two agents with short names
 };
 
 static double seconds(int64_t ns)
 {
     return (double)ns / NS_PER_S;
-}
-
-static size_t topic_bytes(const struct settings *settings, const struct group_settings *group)
-{
-    char host[HOST_NAME_MAX + 1] = "";
-    gethostname(host, sizeof host - 1);
-    const char *prefix = raw_values_text(settings->raw_values, "prefix");
-    const char *name = raw_values_text(settings->raw_values, "name");
-    return strlen(prefix != NULL ? prefix : "actor") + strlen(group->name) + strlen("//station/") +
-           (name != NULL ? strlen(name) : strcspn(host, "."));
 }
 
 static void print_beacons(const struct group_settings *group, const struct actor_times *times)
@@ -75,15 +59,15 @@ void check_station_print(const struct settings *settings, const struct group_set
         for_s = (int)MAX(settings->keepalive_ns * 11 / 12 / NS_PER_S, 1);
     }
     int pings = (for_s - 1) / keepalive_s; // between two reports
-    double reports_a_day = (double)DAY_S / for_s;
+    double reports_a_day = (double)WIRE_DAY_S / for_s;
     double bytes_a_day =
-        reports_a_day *
-        ((double)REPORT_BYTES + (double)topic_bytes(settings, group) + pings * PING_BYTES);
+        reports_a_day * ((double)REPORT_BYTES + (double)wire_station_topic_bytes(settings, group) +
+                         pings * WIRE_PING_BYTES);
     double idle_s = MIN(for_s, keepalive_s);
     if (settings->is_quiet) {
         printf("group %s: a quiet station; it receives no beacons, and never takes the turn\n",
                group->name);
-        bytes_a_day += reports_a_day * (double)PUBACK_BYTES;
+        bytes_a_day += reports_a_day * (double)WIRE_PUBACK_BYTES;
     } else {
         struct actor_times times;
         actor_config_times(group->config, &times);
@@ -94,7 +78,7 @@ void check_station_print(const struct settings *settings, const struct group_set
     printf("  it reports every %d s, %s\n", for_s,
            pings > 0 ? "with MQTT's pings in between" : "in place of MQTT's ping");
     printf("  idle traffic: about %.1f MB a month, with TCP and IP headers and without TLS\n",
-           bytes_a_day * (double)MONTH_DAYS / 1e6);
+           bytes_a_day * (double)WIRE_MONTH_DAYS / 1e6);
     if (idle_s >= (double)NAT_TIMEOUT_S) {
         printf("  the connection is idle for %g s, but a NAT may forget it after %d s; shorten "
                "keepalive, and set report-every\n",
