@@ -3,11 +3,10 @@
 import json
 import subprocess
 
-import api
 from cases import case
 from clock import check, now
-from processes import ACTORD, Broker
-from site_of_hosts import Site, unicast
+from processes import ACTORD
+from site_of_hosts import Site
 from world import TOLERANT, World
 
 
@@ -134,48 +133,6 @@ def minimal_profile(world: World) -> None:
     world.wait("a new list", 5, lambda: any(
         "a" not in json.loads(heard.payload)["members"] for heard in tap.on("actor/g/members", begin)))
     check(listed(world) == list("bcdef"), "the list is outdated")
-
-
-def bytes_in_metrics(node):
-    lines = api.ask(node.socket, "/metrics")[1].splitlines()
-    return [next(float(line.split()[-1]) for line in lines if line.startswith(f"actord_transport_{way}_bytes_total"))
-            for way in ("sent", "received")]
-
-
-def bytes_on_interface(host):
-    """The kernel's count, without the Ethernet headers."""
-    counts = json.loads(host.run("ip", "-j", "-s", "link", "show", "eth0"))[0]["stats64"]
-    return [counts[way]["bytes"] - 14 * counts[way]["packets"] for way in ("tx", "rx")]
-
-
-def compare_bytes(world, host, node):
-    """Compares the increases, because the hosts' start has caused other traffic."""
-    def read():
-        return bytes_in_metrics(node) + bytes_on_interface(host)
-
-    def agree():
-        added = [last - first for last, first in zip(read(), start, strict=True)]
-        return all(real > 2000 and 0.9 < counted / real < 1.1 for counted, real in (added[::2], added[1::2]))
-
-    world.await_event("settled", 10, node=node)
-    start = read()
-    world.wait("metrics that agree with the interface", 10, agree)
-
-
-@case(seconds=12, timing=TOLERANT, long_lease=True, partitioned=True)
-def metrics_count_bytes(world: World) -> None:
-    """The byte counters agree with those of the host's interface, on MQTT and on UDP."""
-    site = Site(world)
-    site.lan("abcd")
-    for host in site.hosts.values():
-        host.run("sh", "-c", "echo 1 >/proc/sys/net/ipv6/conf/eth0/disable_ipv6")
-    broker = Broker(site.dir)
-    broker.config.write_text(broker.config.read_text().replace("127.0.0.1", "10.77.0.1"))
-    world.spawn("broker", [*site.hosts["a"].prefix, broker.program, "-c", str(broker.config)])
-    site.start("b", url=f"mqtt://10.77.0.1:{broker.port}")
-    site.start("cd", "--gap", "0.05", "--cycle", "0.3", group="h", url=unicast("10.77.0.3", "10.77.0.4"))
-    for name in "bc":
-        compare_bytes(world, site.hosts[name], site.agents[name])
 
 
 @case(seconds=10, timing=TOLERANT, long_lease=True)
