@@ -68,21 +68,31 @@ void metrics_header(FILE *out, const char *name, const char *type, const char *h
     fprintf(out, "# HELP actord_%s %s\n# TYPE actord_%s %s\n", name, help, name, type);
 }
 
-void metrics_quote(FILE *out, const char *text)
+void metrics_escape(FILE *out, char byte)
 {
-    fputc('"', out);
-    for (const char *c = text; *c != '\0'; c++) {
-        if (strchr("\"\\\n", *c) != NULL) {
-            fputc('\\', out);
-        }
-        fputc(*c == '\n' ? 'n' : *c, out);
+    if (byte == '"' || byte == '\\' || byte == '\n') {
+        putc_unlocked('\\', out);
     }
-    fputc('"', out);
+    putc_unlocked(byte == '\n' ? 'n' : byte, out);
 }
 
+void metrics_quote(FILE *out, const char *text)
+{
+    putc_unlocked('"', out);
+    for (const char *c = text; *c != '\0'; c++) {
+        metrics_escape(out, *c);
+    }
+    putc_unlocked('"', out);
+}
+
+// A scrape may have 200,000 lines, for which fprintf() is too slow.
 static void print_labelled(FILE *out, const char *name, const char *label, const char *text)
 {
-    fprintf(out, "actord_%s{%s=", name, label);
+    fputs_unlocked("actord_", out);
+    fputs_unlocked(name, out);
+    putc_unlocked('{', out);
+    fputs_unlocked(label, out);
+    putc_unlocked('=', out);
     metrics_quote(out, text);
 }
 

@@ -44,6 +44,9 @@ struct metric_sample {
 
 void metrics_header(FILE *out, const char *name, const char *type, const char *help);
 
+// Prints one byte of a label's value.
+void metrics_escape(FILE *out, char byte);
+
 // Prints the value of a label, in quotes.
 void metrics_quote(FILE *out, const char *text);
 

@@ -4,13 +4,13 @@
 #include "base/os/clock.h"
 #include "daemon/http/stream.h"
 #include "daemon/register/register_query.h"
+#include "detail_labels.h"
 #include "metrics.h"
 
-#include <ctype.h>
-#include <jansson.h>
 #include <stdlib.h>
 
-enum { BACKLOG_MAX_BYTES = 65536, LABEL_BYTES = 80 };
+enum { BACKLOG_MAX_BYTES = 65536 };
+enum { STEP_NAMES = 32 }; // reading the clock after each name would take a fifth of the time
 
 struct scrape {
     const struct agent *agent;
@@ -22,37 +22,16 @@ struct scrape {
 
 static void end_present(FILE *out, const struct name_view *view)
 {
-    fprintf(out, "} %d\n", !view->is_missing);
+    fputs_unlocked(view->is_missing ? "} 0\n" : "} 1\n", out);
 }
 
-// Two keys may become one label, whose repetition would make Prometheus reject the whole scrape.
-// The labels therefore pass through an object.
 static void end_info(FILE *out, const struct name_view *view)
 {
-    json_t *details = view->details != NULL ? json_loads(view->details, 0, NULL) : NULL;
-    json_t *labels = json_pack("{s:s, s:O*}", "station", view->is_station ? "true" : "false",
-                               "version", json_object_get(details, "version"));
-    json_t *value;
-    const char *key;
-    json_object_foreach(json_object_get(details, "tags"), key, value)
-    {
-        char label[LABEL_BYTES];
-        snprintf(label, sizeof label, "tag_%s", key);
-        for (char *c = label; *c != '\0'; c++) {
-            if (!isalnum((unsigned char)*c)) {
-                *c = '_';
-            }
-        }
-        json_object_set(labels, label, value);
+    fputs_unlocked(view->is_station ? ",station=\"true\"" : ",station=\"false\"", out);
+    if (view->details != NULL) {
+        detail_labels_print(out, view->details);
     }
-    json_object_foreach(labels, key, value)
-    {
-        fprintf(out, ",%s=", key);
-        metrics_quote(out, json_string_value(value));
-    }
-    fputs("} 1\n", out);
-    json_decref(labels);
-    json_decref(details);
+    fputs_unlocked("} 1\n", out);
 }
 
 // An excused name is neither there nor missing, so no rule on `present` fires for it.
@@ -78,11 +57,29 @@ static const struct family {
 };
 enum { FAMILIES = sizeof families / sizeof *families };
 
-// Prints at most one name.
+// Returns false after the group's last name.
+static bool print_names(FILE *out, const struct family *family, const struct agent_group *group,
+                        struct name_cursor *cursor)
+{
+    struct name_view view;
+    for (int i = 0; i < STEP_NAMES; i++) {
+        if (!register_walk(group, cursor, &view)) {
+            return false;
+        }
+        if (family->has_line(&view)) {
+            metrics_label(out, family->name, group);
+            fputs_unlocked(",name=", out);
+            metrics_quote(out, view.name);
+            family->end_line(out, &view);
+        }
+    }
+    return true;
+}
+
+// Prints at most STEP_NAMES names.
 static void advance(struct scrape *scrape, FILE *out)
 {
     const struct family *family = &families[scrape->family];
-    struct name_view view;
     if (!scrape->has_header) {
         scrape->has_header = true;
         metrics_header(out, family->name, family->type, family->help);
@@ -93,14 +90,9 @@ static void advance(struct scrape *scrape, FILE *out)
     }
     const struct agent_group *group = &scrape->agent->groups[scrape->group];
     bool is_current = group->names != NULL && register_is_caught_up(group);
-    if (!is_current || !register_walk(group, &scrape->cursor, &view)) {
+    if (!is_current || !print_names(out, family, group, &scrape->cursor)) {
         scrape->group++;
         scrape->cursor = (struct name_cursor){0};
-    } else if (family->has_line(&view)) {
-        metrics_label(out, family->name, group);
-        fputs(",name=", out);
-        metrics_quote(out, view.name);
-        family->end_line(out, &view);
     }
 }
 
