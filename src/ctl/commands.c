@@ -73,7 +73,7 @@ static const struct command commands[] = {
     {"unmute", "NAME|KEY=VALUE...", 1, MANY, cmd_unmute, AGENT_REQUIRED, HELP_MEMBERSHIP,
      "end the mute of these names"},
     {"forget", "NAME", 1, 1, cmd_forget, AGENT_REQUIRED, HELP_MEMBERSHIP,
-     "remove an offline station or member from the register"},
+     "remove an offline node, or a watched device without a timeout"},
     {"away", "SECONDS", 1, 1, cmd_away, AGENT_REQUIRED, HELP_MEMBERSHIP,
      "announce a planned absence of this node"},
     {"disable", NODE_USAGE "[--all] [--drain]", 0, 0, cmd_set_enabled, AGENT_REQUIRED,

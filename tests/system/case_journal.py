@@ -84,7 +84,7 @@ def recent_outages_name_the_site(world: World) -> None:
     expected = [("forgott", "n1", "lost"), (month, "all 3 with site=s", "lost")]
     world.wait("the groups", 5, lambda: recent() == expected)
     ranking = {row["NAME"]: row["NOW"] for row in table(agent, "outages")}
-    check(ranking == dict.fromkeys(south, "there") | {"n1": "dropped"}, ranking)
+    check(ranking == dict.fromkeys(south, "there") | {"n1": "forgotten"}, ranking)
     check("n1: 1 outage," in ctl(agent, "outages", "n1").stdout, "the dropped name has no history")
     check(ctl(agent, "outages", "--recent", "n1").returncode == 2, "--recent takes a name")
     path = "/v1/groups/g/outages/recent?limit=1"

@@ -68,7 +68,7 @@ static bool has_flag(const json_t *object, const char *key)
 static const char *state_of(const json_t *tally)
 {
     if (has_flag(tally, "dropped")) {
-        return "dropped";
+        return "forgotten";
     }
     return has_flag(tally, "missing") ? "missing" : "there";
 }
@@ -287,7 +287,6 @@ static int print_outages(const struct args *args, const json_t *page, json_t *ro
 int cmd_outages(const struct agent *agent, const struct args *args)
 {
     const char *name = args->count > 0 ? args->arguments[0] : "";
-    char resource[64 + 3 * NAME_MAX_BYTES];
     if (strlen(name) > NAME_MAX_BYTES) {
         return fail(STATUS_USAGE, "a name has at most %d bytes", NAME_MAX_BYTES);
     }
@@ -298,11 +297,17 @@ int cmd_outages(const struct agent *agent, const struct args *args)
     if (escaped == NULL) {
         return fail(STATUS_REFUSED, "out of memory");
     }
-    const bool wants_all_names = args->is_recent && (args->is_json || args->is_csv);
-    snprintf(resource, sizeof resource, "/outages%s?limit=10000%s&since=%.0f%s%s",
-             args->is_recent ? "/recent" : "", wants_all_names ? "&names=1000000" : "",
-             args->since_s > 0 ? args->since_s : (double)SINCE_DEFAULT_S,
-             args->count > 0 ? "&name=" : "", escaped);
+
+    const double since_s = args->since_s > 0 ? args->since_s : (double)SINCE_DEFAULT_S;
+    struct phrase resource = {""};
+    add_words(&resource, "/outages%s?limit=10000&since=%.0f", args->is_recent ? "/recent" : "",
+              since_s);
+    if (args->is_recent && (args->is_json || args->is_csv)) {
+        add_words(&resource, "&names=1000000");
+    }
+    if (args->count > 0) {
+        add_words(&resource, "&name=%s", escaped);
+    }
     curl_free(escaped);
-    return paged_list(agent, args, resource, key_of(args), print_outages);
+    return paged_list(agent, args, resource.text, key_of(args), print_outages);
 }

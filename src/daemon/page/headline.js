@@ -63,7 +63,8 @@ function headlineElsewhere(shown) {
 	if (!others.length) return null;
 
 	const [{name, text, tone}, ...rest] = others;
-	const more = rest.length ? `, and ${rest.length} more group${rest.length > 1 ? 's' : ''}` : '';
+	let more = '';
+	if (rest.length) more = `, and ${rest.length} more group${rest.length > 1 ? 's' : ''}`;
 	return {text: `${n(cut(name, 24))}: ${text}${more}`, tone};
 }
 
@@ -119,7 +120,8 @@ function showHeadline(group) {
 	const title = other ? `${other.text} · ${agent.node}` : `${text} · ${group.name} · ${agent.node}`;
 	if (document.title !== title) document.title = title;
 
-	const answer = isCount ? other ?? own : other; // it has the verdict beside it
+	let answer = other; // it has the verdict beside it
+	if (isCount && !other) answer = own;
 	const present = [other && `This page shows ${n(group.name)}`, isCount && countsOf(names)];
 	document.body.classList.toggle('answers', !!answer);
 	document.body.classList.toggle('elsewhere', !!other);

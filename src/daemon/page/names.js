@@ -40,6 +40,12 @@ function bestKey(keys, tags) {
 	return keys.toSorted((a, b) => score(b) - score(a))[0];
 }
 
+function shareText(missing, muted, total) {
+	if (missing) return `${missing} of ${total} missing`;
+	if (muted) return `${muted} of ${total} muted and offline`;
+	return `${total} of ${total} there`;
+}
+
 function showBars({tags}) {
 	const keys = [...new Set(tags.map(tag => tag.key))].sort(byName);
 	const key = keys.includes(fleet.key) ? fleet.key : bestKey(keys, tags);
@@ -62,7 +68,7 @@ function showBars({tags}) {
 		const share = count => count && Math.max(100 * count / total, 2);
 		set(bar.firstChild, 'width', `${share(missing) + share(muted)}%`); // the missing cover its beginning
 		set(bar.lastChild, 'width', `${share(missing)}%`);
-		write(words, missing ? `${missing} of ${total} missing` : muted ? `${muted} of ${total} muted and offline` : `${total} of ${total} there`);
+		write(words, shareText(missing, muted, total));
 		set(words, 'class', missing ? 'alarm' : 'soft');
 		set(button, 'aria-pressed', tag === fleet.tag);
 		button.onclick = () => {
@@ -80,7 +86,8 @@ function marksOf(group, row) {
 	if (!member || row.station || row.state === 'offline') return [];
 	if (member.gone) {
 		const word = {expired: 'timed out'}[member.gone] ?? member.gone;
-		return [[word in SHAPES ? word : 'lost', 'alarm', word + (member.at ? ` ${clock.show(member.at)}` : '')]];
+		const text = member.at ? `${word} ${clock.show(member.at)}` : word;
+		return [[word in SHAPES ? word : 'lost', 'alarm', text]];
 	}
 	const leads = group.steady?.name === name, marks = [];
 	if (leads) marks.push(['steady', 'steady', 'steady leader']);
@@ -134,7 +141,8 @@ function showNames({counts, mutes, matches, offset, names, next}) {
 	for (const button of $('states').childNodes) {
 		const state = button.value, count = state === 'muted' ? mutes : counts[state];
 		button.hidden = state === 'muted' && !count && state !== fleet.state;
-		write(button, button.hidden ? '' : state ? `${count} ${state}` : `All ${counts.total}`);
+		if (button.hidden) write(button, '');
+		else write(button, state ? `${count} ${state}` : `All ${counts.total}`);
 		set(button, 'aria-pressed', state === fleet.state);
 		button.classList.toggle('alarm', state === 'missing' && counts.missing > 0);
 	}

@@ -43,7 +43,8 @@ function writeFoldable(element, text, {total, names, shared}, key) {
 function showPastOutage(row, outage) {
 	const {from, names, earlier, until, count, total, missing, muted, length_s} = outage, key = `${from} ${names[0]}`;
 	const [when, who, why] = tell(outage, recent.unfolded.has(key));
-	const length = count > total ? '' : (earlier || !until ? 'at least ' : '') + lasting(length_s);
+	let length = '';
+	if (count <= total) length = (earlier || !until ? 'at least ' : '') + lasting(length_s);
 	set(row, 'class', missing > muted ? 'alarm' : '');
 	write(row.childNodes[0], when);
 	writeFoldable(row.childNodes[1], who, outage, key);
