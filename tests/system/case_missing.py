@@ -239,6 +239,79 @@ def missing_stations_in_every_output(world: World) -> None:
     check(len(logged()) < len(south), agent.log)
 
 
+@case(seconds=8, timing=STEADY)
+def missing_name_shows_its_gateway(world: World) -> None:
+    """The lists give the gateway of a missing name with its state, whatever text the label has."""
+    world.start_broker()
+    agent, tap = start_keeper(world, "--leave-after", "0"), world.tap("none")
+    odd = 'gw "\u00e4", 2'
+    gateways = {"p1": "a", "p2": odd, "p3": "no\tbody\x1b", "p4": "", "p5": "\u00e4" * 120, "there": odd}
+    report(tap, odd)
+    for name, gateway in gateways.items():
+        report(tap, name, tags={"via": gateway})
+    world.wait("all", 10, lambda: page(agent)["counts"]["online"] == 8)
+    dead = [odd, "p1", "p2", "p3", "p4", "p5"]
+    for name in dead:
+        report(tap, name, gone="lost")
+    await_missing(world, agent, dict.fromkeys(dead, "lost"))
+
+    shown = {row["name"]: row["gateway"] for row in page(agent)["names"] if "gateway" in row}
+    states = {"p1": "online", "p2": "offline", "p3": "unknown", "p5": "unknown"}
+    check(shown == {name: {"name": gateways[name], "state": state} for name, state in states.items()}, shown)
+
+    def reasons():
+        rows = [line.split("\t") for line in ctl(agent, "stations").stdout.splitlines()[1:]]
+        check(all(len(row) == 8 and "".join(row).isprintable() for row in rows), rows)
+        return {row[0]: row[2] for row in rows}
+
+    listed = reasons()
+    check(listed["p1"] == "lost, via a (online)" and listed["p2"] == f"lost, via {odd} (offline)", listed)
+    check(listed["p4"] == "lost" and all(listed[name].endswith(" (unknown)") for name in ("p3", "p5")), listed)
+    check(ctl(agent, "mute", "p2").returncode == 0, "p2 was not muted")
+    report(tap, odd)
+    world.wait("the gateway's return", 10, lambda: page(agent, search="p2")["names"][0]["gateway"]["state"] == "online")
+
+
+@case(seconds=8, timing=STEADY)
+def presence_metrics_keep_any_label(world: World) -> None:
+    """Each version and label reaches /metrics/presence unchanged, under a valid name that occurs once."""
+    world.start_broker()
+    agent, tap = start_keeper(world, "--tag", "version=7"), world.tap("none")
+    controls = "".join(map(chr, range(1, 33))) + "\x7f"
+    stations = {
+        "bare": {},
+        "empty": {"version": "", "tags": {}},
+        "tagged": {"tags": {"version": "tag", "tags": "{}", "station": "x", "": ""}},
+        "both": {"ip": "::1", "version": '"tags":{', "tags": {'"version":"': "}", "version": "tag"}},
+        "escapes": {"version": controls, "tags": {controls: controls, "\\": "\\u0041\\n\\", "/": "\u00e4/\U0001f600"}},
+        "clashes": {"tags": {"a-b": "1", "c": "2", "a.b": "3", "a\nb": "4", "k" * 75 + "1": "5", "k" * 75 + "2": "6"}},
+        "many": {"tags": {f"{number}": "" for number in range(100)}},
+        'n"\\': {"version": "1", "for": "never"},
+    }
+
+    def quote(text):
+        return '"' + text.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n") + '"'
+
+    def info(name, fields, station="true"):
+        labels = {"group": "g", "name": name, "station": station}
+        if "version" in fields:
+            labels["version"] = fields["version"]
+        for key, value in fields.get("tags", {}).items():
+            labels[re.sub(rb"[^A-Za-z0-9]", b"_", b"tag_" + key.encode())[:79].decode()] = value
+        return "actord_presence_info{" + ",".join(f"{key}={quote(value)}" for key, value in labels.items()) + "} 1"
+
+    def lines():
+        text = api.ask(agent.socket, "/metrics/presence")[1]
+        return {line for line in text.split("\n") if line.startswith("actord_presence_info")}
+
+    for name, fields in stations.items():
+        report(tap, name, **fields)
+    world.wait("all series", 15, lambda: len(lines()) == len(stations) + 1)
+    own = page(agent, members=1)["names"][0]
+    wanted = {info("a", own, "false"), *(info(name, fields) for name, fields in stations.items())}
+    check(lines() == wanted, lines() ^ wanted)
+
+
 @case(seconds=8, timing=TOLERANT, long_lease=True, partitioned=True)
 def missing_broker_is_no_leave(world: World) -> None:
     """Without its broker, an agent marks its lists and omits its series. Log and confirmed stream get no leave."""

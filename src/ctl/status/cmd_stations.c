@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 enum { CELL_MAX_BYTES = 512 };
+enum { GATEWAY_MAX_BYTES = 64 }; // a longer label names no node
 
 #define ALL_STATIONS "/stations?limit=1000"
 #define MISSING_STATIONS ALL_STATIONS "&state=offline"
@@ -67,6 +68,12 @@ static void add_reason(struct columns *table, const json_t *station)
         size_t used = strlen(cell);
         snprintf(cell + used, sizeof cell - used, "%smuted%s%s", used > 0 ? ", " : "",
                  until[0] != '\0' ? " until " : "", until);
+    }
+    const json_t *gateway = json_object_get(station, "gateway");
+    if (gateway != NULL) {
+        size_t used = strlen(cell);
+        snprintf(cell + used, sizeof cell - used, ", via %.*s (%s)", GATEWAY_MAX_BYTES,
+                 rest_text(gateway, "name"), rest_text(gateway, "state"));
     }
     columns_add(table, cell);
 }

@@ -215,6 +215,41 @@ static void visit(struct name_list *list, const struct name_view *view)
     json_decref(details);
 }
 
+// Returns NULL unless the name is missing or muted and offline, and has the label `via`.
+static json_t *gateway_json(const struct agent_group *group, const struct name_view *view,
+                            const json_t *tags)
+{
+    const char *name = json_string_value(json_object_get(tags, "via"));
+    if (name == NULL || name[0] == '\0') {
+        return NULL;
+    }
+    if (!view->is_missing && !view->is_excused) {
+        return NULL;
+    }
+
+    struct name_view gateway;
+    const char *state = "unknown";
+    if (register_look_up(group, name, &gateway)) {
+        state = name_state_text(gateway.state);
+    }
+    return json_pack("{s:s, s:s}", "name", name, "state", state);
+}
+
+static json_t *row_json(const struct name_list *list, const struct name_view *view)
+{
+    json_t *row = register_name_json(view);
+    if (!list->filter.is_station_list) {
+        json_object_set_new(row, "station", json_boolean(view->is_station));
+        json_object_set_new(row, "missing", json_boolean(view->is_missing));
+    }
+
+    json_t *gateway = gateway_json(list->group, view, json_object_get(row, "tags"));
+    if (gateway != NULL) {
+        json_object_set_new(row, "gateway", gateway);
+    }
+    return row;
+}
+
 static json_t *page_json(struct name_list *list)
 {
     const struct name_filter *filter = &list->filter;
@@ -223,12 +258,7 @@ static json_t *page_json(struct name_list *list)
     qsort(list->kept, list->count, sizeof *list->kept, list->compare);
     for (size_t i = 0; i < MIN(list->count, filter->limit); i++) {
         if (register_look_up(list->group, list->kept[i].text + 1, &view)) {
-            json_t *row = register_name_json(&view);
-            if (!filter->is_station_list) {
-                json_object_set_new(row, "station", json_boolean(view.is_station));
-                json_object_set_new(row, "missing", json_boolean(view.is_missing));
-            }
-            json_array_append_new(rows, row);
+            json_array_append_new(rows, row_json(list, &view));
         }
     }
     const char *next = list->remaining > filter->limit ? list->kept[filter->limit - 1].text : NULL;

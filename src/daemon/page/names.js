@@ -6,17 +6,31 @@ const PAGE_ROWS = 100, BARS_MAX = 12;
 const REST_MAX_MS = 8000; // a slow response delays the next request, but a live page must not fall further behind
 const fleet = {state: '', trail: [], rows: [], restsUntil: 0}; // `trail` has the end of each earlier page
 const monoOf = time => Date.parse(time) / 1000 - clock.utc;
-const lasting = s => s < 60 ? `${Math.max(Math.round(s), 0)} s` : s < 100 ? '1 min' : span(s);
-// `earlier` says that a state has begun before its time, unseen.
-const ageOf = ({since, earlier}) => since ? (earlier ? 'at least ' : '') + lasting(clock.now() - monoOf(since)) : '';
 const CALENDAR = new Intl.DateTimeFormat('en-GB', {day: 'numeric', month: 'short'});
 const moment = time => time ? `${CALENDAR.format(new Date(time))} ${dated(time).slice(11, 16)}` : '';
 const beginning = (time, earlier) => (earlier ? 'before ' : '') + moment(time);
 const tagsOf = about => Object.entries(about.tags ?? {}).map(([key, text]) => `${key}=${text}`).join(' ');
+
+function lasting(s) {
+	if (s < 60) return `${Math.max(Math.round(s), 0)} s`;
+	return s < 100 ? '1 min' : span(s);
+}
+
+// `earlier` says that a state has begun before its time, unseen.
+function ageOf({since, earlier}) {
+	if (!since) return '';
+	return (earlier ? 'at least ' : '') + lasting(clock.now() - monoOf(since));
+}
+
+function mutedText({muted, muted_until}) {
+	if (!muted) return '';
+	return muted_until ? `muted until ${moment(muted_until)}` : 'muted';
+}
+
 const NAME_COLUMNS = Object.entries({
 	Name: s => s.name,
 	State: s => [s.missing ? 'missing' : s.state, s.reason, s.until && `until ${moment(s.until)}`,
-		s.muted && 'muted' + (s.muted_until ? ` until ${moment(s.muted_until)}` : ''),
+		mutedText(s), s.gateway && `via ${n(cut(s.gateway.name, 24))} (${s.gateway.state})`,
 		s.duplicate && 'duplicate name', s.skipped && `unreadable: ${s.skipped.join(' ')}`].filter(Boolean).join(', '),
 	For: ageOf,
 	Since: s => beginning(s.since, s.earlier),
