@@ -141,7 +141,6 @@ bool hearing_is_unsettled(const struct group_register *self);
 
 bool station_driver_open(struct group_register *self); // false: out of memory
 void station_driver_event(struct group_register *self, const struct actor_client_event *event);
-void station_driver_check(struct group_register *self, const struct actor_event *event);
 void station_driver_reload(struct group_register *self);
 void station_driver_forget(struct group_register *self, struct register_entry *entry);
 int64_t station_driver_run(struct group_register *self); // returns when to call it again

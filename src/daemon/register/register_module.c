@@ -135,6 +135,18 @@ static void on_late_left(void *context, const char *name)
     }
 }
 
+// Rule R24: the member may have been the publisher, and only the publisher writes its state topic.
+static void check_publisher(struct group_register *self, const struct actor_event *event)
+{
+    if (!self->has_stations) {
+        return;
+    }
+    if (event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE) {
+        station_publisher_check(&self->stations);
+        wake_by(self, 0);
+    }
+}
+
 static void take_event(struct agent_group *group, const struct actor_event *event)
 {
     struct group_register *self = active(group);
@@ -147,9 +159,7 @@ static void take_event(struct agent_group *group, const struct actor_event *even
     } else {
         member_driver_event(self, event);
         wake_by(self, mute_driver_event(self, event));
-        if (self->has_stations) {
-            station_driver_check(self, event);
-        }
+        check_publisher(self, event);
     }
     wake_by(self, self->has_left ? 0 : self->members_ns);
 }

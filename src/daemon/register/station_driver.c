@@ -284,15 +284,6 @@ void station_driver_forget(struct group_register *self, struct register_entry *e
     station_publisher_forget(&self->stations, entry);
 }
 
-// Rule R24: the member may have been the publisher, and only the publisher writes its state topic.
-void station_driver_check(struct group_register *self, const struct actor_event *event)
-{
-    if (event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE) {
-        station_publisher_check(&self->stations);
-        register_wake_by(self, 0);
-    }
-}
-
 // Agents compare their settings by the publisher's messages, which are rare during a rest.
 void station_driver_reload(struct group_register *self)
 {

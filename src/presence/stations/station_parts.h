@@ -6,15 +6,24 @@
 #include "presence/state_topics.h"
 #include "station_publisher.h"
 
+#include <sys/param.h>
+
 static inline int64_t now_of(const struct station_publisher *p)
 {
     return p->stations->now.ns;
 }
 
-// --- station_publisher.c ---
+// Returns for how long no probe has returned, without a rest, a backlog or a past stall that
+// explains it.
+static inline int64_t stall_ns(const struct station_publisher *p)
+{
+    return now_of(p) - MAX(p->stations->names.heard_ns, p->busy_ns);
+}
 
-// Whether no probe has returned for REGISTER_STALL_GAPS, apart from a rest or a backlog.
-bool station_publisher_is_stalled(const struct station_publisher *p);
+static inline bool is_stalled(const struct station_publisher *p)
+{
+    return stall_ns(p) > REGISTER_STALL_GAPS * p->gap_ns;
+}
 
 // --- station_rest.c ---
 

@@ -137,22 +137,11 @@ void station_publisher_connect(struct station_publisher *p, bool is_up)
     }
 }
 
-// Returns for how long no probe has returned, without a backlog or past stall that explains it.
-static int64_t stall_ns(const struct station_publisher *p)
-{
-    return now_of(p) - MAX(p->stations->names.heard_ns, p->busy_ns);
-}
-
-bool station_publisher_is_stalled(const struct station_publisher *p)
-{
-    return stall_ns(p) > REGISTER_STALL_GAPS * p->gap_ns;
-}
-
 // Rule R1: an agent that works off its backlog is late, but it hears. Nor is the broker at fault
 // if its answers wait in that backlog.
 static void note_backlog(struct station_publisher *p)
 {
-    if (p->is_behind && !station_publisher_is_stalled(p)) {
+    if (p->is_behind && !is_stalled(p)) {
         exclude_from_paces(p, now_of(p) - MAX(p->ran_ns, p->connected_ns));
         p->busy_ns = now_of(p);
     }
@@ -167,7 +156,7 @@ static bool shows_loss(const struct station_publisher *p, int64_t sent_ns)
     if (p->tracked_probe_ns == 0 || sent_ns <= p->tracked_probe_ns) {
         return false;
     }
-    return station_publisher_is_stalled(p) || p->busy_ns >= p->tracked_probe_ns;
+    return is_stalled(p) || p->busy_ns >= p->tracked_probe_ns;
 }
 
 void station_publisher_echo(struct station_publisher *p, int64_t sent_ns)
@@ -176,7 +165,7 @@ void station_publisher_echo(struct station_publisher *p, int64_t sent_ns)
     if (sent_ns < names->heard_ns || sent_ns > p->probed_ns) {
         return;
     }
-    const bool was_stalled = station_publisher_is_stalled(p);
+    const bool was_stalled = is_stalled(p);
     const bool has_missed = p->has_missed || shows_loss(p, sent_ns);
     // Rule R1: silence counts only while this agent can hear, and a will only if no later report
     // was lost. After a mere stall, reports that are newer than the probe may still be unread.
@@ -235,11 +224,6 @@ static bool note_number(struct station_publisher *p, const struct station_header
     p->peers[oldest].key = key;
     p->peers[oldest].number = header->number;
     return false;
-}
-
-bool station_publisher_has_successor(const struct station_publisher *p)
-{
-    return p->follows && p->followed_ns >= p->successor_stable_ns;
 }
 
 // Whether this publisher stays, although the agent `other` publishes too.
@@ -437,7 +421,7 @@ void station_publisher_run(struct station_publisher *p)
     }
 
     // An agent that does not receive the reports must not publish.
-    if (station_publisher_is_stalled(p)) {
+    if (is_stalled(p)) {
         p->is_hearing = false;
         step_down(p);
     }

@@ -181,7 +181,10 @@ bool station_publisher_is_stuck(const struct station_publisher *publisher);
 
 // Whether another agent has published for so long that it would report stuck state topics itself.
 // Agents whose connections end at a state topic replace each other sooner than that.
-bool station_publisher_has_successor(const struct station_publisher *publisher);
+static inline bool station_publisher_has_successor(const struct station_publisher *publisher)
+{
+    return publisher->follows && publisher->followed_ns >= publisher->successor_stable_ns;
+}
 
 // Whether events are about to be published, and so go before state topics (rule R13).
 bool station_publisher_has_due_events(const struct station_publisher *publisher);

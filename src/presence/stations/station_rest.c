@@ -33,7 +33,7 @@ static bool knows_publisher(const struct station_publisher *p)
 
 static bool doubts_hearing(const struct station_publisher *p)
 {
-    if (!p->is_hearing || station_publisher_is_stalled(p)) {
+    if (!p->is_hearing || is_stalled(p)) {
         return true;
     }
     // The last probe has not returned.
