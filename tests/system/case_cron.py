@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Which host runs a period of `actorctl run --no-wait`: waits for an election or a hand-over, and no second run."""
 
+import os
 import signal
 import subprocess
 from typing import Any
@@ -184,3 +185,26 @@ def runs_exclude_each_other_only_on_one_agent(world: World) -> None:
         world.wait(f"the job on {host}", 3, lambda count=count: log.stat().st_size == count)
     again = start("a")
     check(again.wait(deadline(1)) == 75 and log.stat().st_size == 2, "two runs overlap on one host")
+
+
+@case(seconds=20, timing=DEFAULTS)
+def containers_on_one_agent_both_run(world: World) -> None:
+    """Two containers share the network, the agent and the working directory, and differ only in their roots."""
+    world.start_broker()
+    agent = world.node("a", "--listen", str(world.dir / "agent.sock"))
+    world.await_event("steady", 15, node=agent)
+    log = world.dir / "log"
+    log.touch()
+
+    for count, name in enumerate("ab", 1):
+        root = world.dir / f"root-{name}"
+        (root / "host").mkdir(parents=True)
+        for entry in os.listdir("/"):
+            if entry != "host":
+                (root / entry).symlink_to(f"host/{entry}")
+        enter = ["sh", "-c", 'mount --rbind / "$0/host" && exec chroot "$0" "$@"', str(root), "env", "-C", str(world.dir)]
+        words = ["-s", "./agent.sock", "run", "--no-wait", "sh", "-c", "echo >>log; exec sleep 600"]
+        run = subprocess.Popen([*with_mounts(), *enter, ACTORCTL, *words], stdin=subprocess.DEVNULL)
+        world.stack.callback(run.wait)
+        world.stack.callback(run.terminate)
+        world.wait(f"the job in {name}", 3, lambda count=count: log.stat().st_size == count)

@@ -98,15 +98,15 @@ static uint64_t hash_file(const char *path)
     return murmur_mix(murmur_mix(file.st_dev) + file.st_ino);
 }
 
-// Hashes the agent's socket, the working directory and the environment, in any order. The result is
-// short because all users can read it, and variables may be secret.
+// Hashes the agent's socket, the root, the working directory and the environment, in any order. The
+// result is short because all users can read it, and variables may be secret.
 //
-// Containers that share a network share the abstract names too, and differ in their agents. The
-// mount namespace would also separate the runs of one host if each gets a sandbox of its own.
+// Containers that share a network share the abstract names too, and differ in their agents or their
+// roots. The mount namespace would also separate the runs of one host if each gets a sandbox.
 static uint32_t hash_surroundings(const char *endpoint)
 {
     static const char session[] = "XDG_SESSION_ID="; // differs in each run of cron
-    uint64_t sum = murmur_mix(hash_file(endpoint)) + hash_file(".");
+    uint64_t sum = murmur_mix(murmur_mix(hash_file(endpoint)) + hash_file("/")) + hash_file(".");
     for (char **variable = environ; *variable != NULL; variable++) {
         if (strncmp(*variable, session, strlen(session)) != 0) {
             sum += murmur_mix(fnv1a_text(*variable));
