@@ -9,8 +9,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define VIA_KEY "\"via\":\""
-
 // The nodes exist only during a survey, so that a fleet at rest needs no memory for them.
 struct table {
     struct alert_node *nodes;
@@ -46,39 +44,10 @@ static uint32_t read_labels(void *context, uint32_t index, uint64_t labels[ALERT
     return count;
 }
 
-static bool may_have_via(const char *details)
-{
-    return details != NULL && strstr(details, VIA_KEY) != NULL;
-}
-
-// Returns register_key() of the value of `trait`, which is the label `via`.
-static uint64_t key_of_value(char *trait)
-{
-    // A parser takes too long for each name of a fleet, and few names have an escaped character.
-    if (strchr(trait, '\\') == NULL) {
-        trait[strlen(trait) - 1] = '\0';
-        return register_key(trait + strlen(VIA_KEY));
-    }
-    json_t *parsed = trait_json(trait);
-    const char *value = json_string_value(json_object_get(parsed, "value"));
-    const uint64_t key = value != NULL ? register_key(value) : 0;
-    json_decref(parsed);
-    return key;
-}
-
 static uint64_t read_via_key(const char *details)
 {
-    if (!may_have_via(details)) {
-        return 0;
-    }
-    struct traits traits;
-    const char *end = open_labels(&traits, details);
-    while (traits_next(&traits) && traits.rest < end) {
-        if (strncmp(traits.text, VIA_KEY, strlen(VIA_KEY)) == 0) {
-            return key_of_value(traits.text);
-        }
-    }
-    return 0;
+    char gateway[TRAIT_BYTES];
+    return traits_read_gateway(details, gateway) ? register_key(gateway) : 0;
 }
 
 // --- One name ------------------------------------------------------------------------------------
@@ -254,7 +223,7 @@ static bool needs_step(const struct alert_names *names, const struct alert_surve
         if (view.entry == NULL) {
             continue;
         }
-        if (may_have_via(view.details)) {
+        if (traits_may_have_gateway(view.details)) {
             return true;
         }
 

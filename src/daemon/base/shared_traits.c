@@ -81,6 +81,51 @@ json_t *trait_json(const char *text)
     return trait;
 }
 
+// --- The label `via` -----------------------------------------------------------------------------
+
+static const char via_key[] = "\"via\":\"";
+
+bool traits_may_have_gateway(const char *details)
+{
+    return details != NULL && strstr(details, via_key) != NULL;
+}
+
+static bool copy_gateway(const char *trait, char gateway[TRAIT_BYTES])
+{
+    // A parser takes too long for each name of a fleet, and few names have an escaped character.
+    if (strchr(trait, '\\') == NULL) {
+        const char *value = trait + strlen(via_key);
+        snprintf(gateway, TRAIT_BYTES, "%.*s", (int)strcspn(value, "\""), value);
+        return true;
+    }
+
+    json_t *parsed = trait_json(trait);
+    const char *value = json_string_value(json_object_get(parsed, "value"));
+    const bool is_read = value != NULL;
+    if (is_read) {
+        snprintf(gateway, TRAIT_BYTES, "%s", value);
+    }
+    json_decref(parsed);
+    return is_read;
+}
+
+bool traits_read_gateway(const char *details, char gateway[TRAIT_BYTES])
+{
+    if (!traits_may_have_gateway(details)) {
+        return false;
+    }
+
+    size_t len = 0;
+    const char *tags = traits_find_tags(details, &len);
+    struct traits traits = {.rest = tags};
+    while (traits_next(&traits) && traits.rest < tags + len) {
+        if (begins_with(traits.text, via_key)) {
+            return copy_gateway(traits.text, gateway);
+        }
+    }
+    return false;
+}
+
 // --- The census ----------------------------------------------------------------------------------
 
 struct trait_count *trait_census_at(const struct trait_census *census, size_t number)

@@ -26,6 +26,12 @@ const char *traits_find_tags(const char *details, size_t *len);
 // Returns a new object with the trait's `key` and `value`, or NULL.
 json_t *trait_json(const char *text);
 
+// A quick test before traits_read_gateway(). `details` may be NULL.
+bool traits_may_have_gateway(const char *details);
+
+// Copies the value of the label `via`, or returns false if there is none. `details` may be NULL.
+bool traits_read_gateway(const char *details, char gateway[TRAIT_BYTES]);
+
 // The names that have a trait.
 struct trait_count {
     const char *text;

@@ -7,6 +7,7 @@
 #include "base/format/wait_field.h"
 #include "daemon/agent/agent.h"
 #include "daemon/agent/events_link.h"
+#include "daemon/base/shared_traits.h"
 #include "daemon/register/store/register_text.h"
 #include "lib/private/agent_calls.h"
 #include "register_query.h"
@@ -388,20 +389,12 @@ static bool may_presume_sleep(const struct group_register *self)
     return false;
 }
 
-// Reads the labels without parsing the details, since a fleet may have 100,000 of them.
 static void poll_gateways_of(struct group_register *self, const struct name_register *names)
 {
-    static const char key[] = "\"via\":\"";
     FOR_ENTRIES (entry, names) {
-        const char *label = entry->details != NULL ? strstr(entry->details, key) : NULL;
-        if (label == NULL || entry->row.state == NAME_FORGOTTEN) {
-            continue;
-        }
-
-        const char *value = label + strlen(key);
-        char name[REGISTER_NAME_BYTES];
-        if (register_parse_name(value, strcspn(value, "\""), name)) {
-            step(self, (struct member_input){.type = MEMBER_INPUT_GATEWAY, .name = name});
+        char gateway[TRAIT_BYTES];
+        if (entry->row.state != NAME_FORGOTTEN && traits_read_gateway(entry->details, gateway)) {
+            step(self, (struct member_input){.type = MEMBER_INPUT_GATEWAY, .name = gateway});
         }
     }
 }
