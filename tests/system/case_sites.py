@@ -113,30 +113,33 @@ def sleeping_gateway_hides_only_its_site(world: World) -> None:
 
 @case(seconds=5, timing=DEFAULTS, slack=0.05)
 def via_changes_no_event(world: World) -> None:
-    """Two sites fail together, and their stations return. One has `via`. The topic has the same events of both."""
+    """Two sites fail and return together, and only one has the label `via`. The topic has the same events of both."""
     sites = on_broker(world)
     for site, via in ("east", {"via": "east-gw"}), ("west", {}):
-        sites.connect(f"{site}-gw", site=site)
+        sites.add(f"{site}-gw", labels(site=site))
         sites.add(f"{site}-till", labels(site=site, **via))
         sites.connect(f"{site}-pump", site=site, **via)
     sites.expect_silence(now() + IDLE)
     topics = Subscriber(world), Subscriber(world, stations=True)
 
-    sites.cut("east-till", "west-till")
+    sites.cut("east-gw", "east-till", "west-gw", "west-till")
     for name in "gw", "till", "pump":
         wait_until(sites.send_wills(f"east-{name}", f"west-{name}") + SPREAD)
-    for name in "east-gw", "west-gw", "east-pump", "west-pump":
+    for name in "east-gw", "west-gw", "east-till", "west-till":
+        sites.boot(name)
+    for name in "east-pump", "west-pump":
         sites.connect(name)
     wait_until(now() + GATHER + SOON)
 
-    events = [event for topic in topics for event in topic.collect()]
+    # The hosts boot together, so only each one's own events have a fixed order.
+    events = sorted((event for topic in topics for event in topic.collect()), key=lambda event: event["member"])
     east, west = ([event for event in events if event["member"].startswith(site)] for site in ("east", "west"))
-    check(len(east) == len(west) == 5, events)
+    check(len(east) == len(west) == 6, events)
     for ours, theirs in zip(east, west, strict=True):
         check(ours["member"].replace("east", "west") == theirs["member"], (ours, theirs))
         check(ours.keys() == theirs.keys(), (ours, theirs))
         check((ours["event"], ours.get("reason")) == (theirs["event"], theirs.get("reason")), (ours, theirs))
-        check(abs(ours["mono"] - theirs["mono"]) < AT_ONCE, (ours, theirs))
+        check(ours["event"] == "join" or abs(ours["mono"] - theirs["mono"]) < AT_ONCE, (ours, theirs))
 
 
 @case(seconds=5, timing=DEFAULTS, slack=0.05)

@@ -752,6 +752,26 @@ TEST(reinstalled_agent_does_not_trust_the_file_of_a_returning_one)
     ck_assert_ptr_nonnull(strstr(world.topic, "+b"));
 }
 
+CASE("R1: return");
+
+// a has seen x return, but cannot publish that join yet. b starts, and has not met x.
+TEST(starting_agent_makes_no_leave_of_a_member_whose_join_is_unpublished)
+{
+    start_pair(true, true);
+    const struct register_row stored = *row_of(b, "x");
+    b->is_running = false;
+    see(a, "x", NAME_LOST);
+    run(2 * TIMEOUT_GAPS);
+    ck_assert_str_eq(world.topic, "a-x ");
+
+    a->members.facts.is_connected = false;
+    see(a, "x", NAME_NEW);
+    restart_with_x(b, stored);
+    run(TIMEOUT_GAPS / 2);
+    ck_assert_int_eq(row_of(a, "x")->state, NAME_ONLINE);
+    ck_assert_int_eq(row_of(b, "x")->state, NAME_ONLINE);
+}
+
 CASE("R16: members");
 
 // The agent stops, and starts with the rows of `backup`.

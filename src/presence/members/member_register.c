@@ -447,8 +447,12 @@ static bool has_complete_rows(const struct member_register *m)
 // Whether another agent has already made the member's leave.
 static bool has_left_elsewhere(const struct member_register *m, const struct register_entry *entry)
 {
+    // The member may have returned, although the topic does not have its join yet.
+    if (!has_left_by_row(entry)) {
+        return false;
+    }
     if (!m->facts.has_topic) {
-        return has_left_by_row(entry);
+        return true;
     }
     // Rule T8: unless the row is confirmed, a join may have followed its leave on the topic.
     return entry->member.is_confirmed && topic_ends_with(&entry->row.topic, false);
