@@ -766,10 +766,11 @@ TEST(starting_agent_makes_no_leave_of_a_member_whose_join_is_unpublished)
 
     a->members.facts.is_connected = false;
     see(a, "x", NAME_NEW);
+    run(TIMEOUT_GAPS / 2);
     restart_with_x(b, stored);
     run(TIMEOUT_GAPS / 2);
-    ck_assert_int_eq(row_of(a, "x")->state, NAME_ONLINE);
-    ck_assert_int_eq(row_of(b, "x")->state, NAME_ONLINE);
+    ck_assert(!row_of(b, "x")->topic.is_join);
+    ck_assert_int_eq(register_find(&b->members.names, "x")->observed.state, NAME_ONLINE);
 }
 
 CASE("R16: members");
