@@ -188,6 +188,21 @@ def message_about_a_run_outlasts_a_restart_and_a_reload(world: World) -> None:
     check(all(entry["sent"] for entry in ask(agent, "history") if entry["cause"] == "job-failed"), "it is pending")
 
 
+@case(seconds=60, timing=DEFAULTS)
+def skipped_turn_is_no_missed_run(world: World) -> None:
+    """A run for the turn was never left to the steady leader, whose death therefore sends no message about it."""
+    phone = Webhook(world)
+    leader, *standbys = start(world, phone, "abc", "--lease=10")
+    for agent in standbys:
+        world.wait("the leader's heartbeat", 5, partial(follows, world, agent, leader))
+
+    killed = leader.kill()
+    statuses = [ctl(agent, "run", "--turn", "--no-wait", "--", "true").returncode for agent in standbys]
+    check(STANDBY in statuses, statuses)
+    world.await_event("steady", 20, after=killed, but=leader)
+    expect_only(world, phone)
+
+
 @case(seconds=150, timing=DEFAULTS)
 def period_in_a_leaders_death_alarms_once(world: World) -> None:
     """Several standbys send one message. A heartbeat after their exit, or a graceful stop, prevents it."""

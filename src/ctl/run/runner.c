@@ -688,6 +688,10 @@ static void reset_runner(struct runner *runner)
 
 static void report_job(struct runner *runner)
 {
+    // A skipped turn was not left to the steady leader, so that leader's death loses no run.
+    if (runner->job.state == JOB_REPORT_SKIPPED && runner->settings->kind != ROLE_STEADY) {
+        return;
+    }
     // The standbys have left this period to this host.
     if (runner->job.state == JOB_REPORT_STARTED && runner->status == RUN_NOT_LEADER) {
         log_error("the role has ended before the command could start");
