@@ -50,6 +50,12 @@ void traffic_collect(struct actor_link *link, struct transport_slot *connection,
 void link_visit_side_traffic(struct actor_link *link, link_traffic_fn *visit, void *context)
 {
     LINK_LOCK_SCOPE(link);
+    // A closed link has lost the counts of its own connections. A part of a total would look like
+    // new traffic after a reset.
+    if (!link_is_open(link)) {
+        return;
+    }
+
     for (struct transport_slot *client = LIST_FIRST(&link->clients); client != NULL;
          client = LIST_NEXT(client, entry)) {
         traffic_collect(link, client, client->info->count_bytes);
