@@ -309,6 +309,17 @@ TEST(pending_leave_of_a_device_is_a_doubt)
     ck_assert_int_eq(second->questions, 0);
 }
 
+TEST(long_break_of_a_flaky_neighbour_is_no_doubt)
+{
+    struct name *first = add_station("first", NORTH), *flaky = add_station("flaky", NORTH);
+    RUN_QUIETLY(10);
+    make_leave_pending(flaky);
+    flaky->entry.observed.began_ns = now * NS_PER_S;
+    RUN_QUIETLY(GATHER + 10);
+    leave(first);
+    ck_assert_int_eq(run(HOUR), WAIT);
+}
+
 TEST(neighbour_that_cannot_respond_delays_nothing)
 {
     add_pair();
@@ -666,6 +677,21 @@ TEST(restarted_agent_finds_the_site_behind_its_gateway)
     stop_agent();
     start_agent();
     assert_no_news();
+}
+
+TEST(restarted_agent_dates_an_absence_by_the_will_and_not_by_the_leave)
+{
+    add_site();
+    cut_site();
+    host->entry.row.leave_after_ms = 300 * MS_PER_S;
+    set_state(gateway, NAME_ASLEEP);
+    make_leave_pending(host);
+    RUN_QUIETLY(300);
+    leave(host);
+    RUN_QUIETLY(10);
+    stop_agent();
+    start_agent();
+    RUN_QUIETLY(HOUR);
 }
 
 TEST(restarted_agent_finds_the_gateways_return_in_its_row)

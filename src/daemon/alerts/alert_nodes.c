@@ -82,6 +82,10 @@ static int64_t began_ns(const struct alert_survey *survey, const struct name_vie
     if (view->is_station && view->state == NAME_OFFLINE) {
         return noticed_ns - entry->row.absences[0].lead_ms * NS_PER_MS;
     }
+    // A member's leave has waited for its `leave-after`.
+    if (view->state == NAME_OFFLINE) {
+        return noticed_ns - row_leave_after_ns(&entry->row, MAX(survey->leave_after_ns, 0));
+    }
     if (view->is_station && entry->observed.began_ns != 0) {
         return entry->observed.began_ns;
     }

@@ -21,8 +21,9 @@ enum {
 struct label {
     uint64_t hash;
     int64_t heard_ns;
+    int64_t pending_ns; // the latest start of an absence whose leave is pending
     bool is_used;
-    bool has_doubt;        // some name is in doubt
+    bool has_question;     // some agent has yet to respond
     bool has_online;       // some name is online
     bool has_silent_leave; // some agent has recently left instead of responding
     bool is_own;           // this agent has the label
@@ -63,7 +64,10 @@ static void add_labels(struct search *search, const struct alert_node *node)
     for (uint32_t i = 0; i < count && search->count < LABELS_MAX; i++) {
         struct label *label = slot_of(search, hashes[i]);
         if (!label->is_used) {
-            *label = (struct label){.hash = hashes[i], .heard_ns = ALERT_LONG_AGO, .is_used = true};
+            *label = (struct label){.hash = hashes[i],
+                                    .heard_ns = ALERT_LONG_AGO,
+                                    .pending_ns = ALERT_LONG_AGO,
+                                    .is_used = true};
             search->count++;
         }
     }
@@ -88,12 +92,14 @@ static uint32_t find_labels(struct search *search, const struct alert_node *node
 
 // --- Neighbours ----------------------------------------------------------------------------------
 
+static bool is_asked(const struct alert_node *node)
+{
+    return node->state == ALERT_NODE_ONLINE && node->memory.questions > 0;
+}
+
 static bool is_in_doubt(const struct alert_node *node)
 {
-    if (node->state == ALERT_NODE_LEAVING) {
-        return true;
-    }
-    return node->state == ALERT_NODE_ONLINE && node->memory.questions > 0;
+    return node->state == ALERT_NODE_LEAVING || is_asked(node);
 }
 
 static bool has_left_silently(const struct alert_node *node, const struct alert_times *times)
@@ -104,10 +110,20 @@ static bool has_left_silently(const struct alert_node *node, const struct alert_
     return node->memory.left_ns > times->now_ns - alert_gather_ns(times);
 }
 
-// A device cannot be asked, so it inherits the doubt of an agent that has left without a response.
-static bool has_doubt(const struct label *label)
+// Whether a name with that label may be failing together with `node`.
+static bool has_doubt(const struct label *label, const struct alert_node *node,
+                      const struct alert_times *times)
 {
-    return label->has_doubt || (label->has_silent_leave && label->has_online);
+    if (label->has_question) {
+        return true;
+    }
+    // A flaky neighbour's break that began much earlier has another cause.
+    if (label->pending_ns > node->memory.absent_ns - alert_gather_ns(times)) {
+        return true;
+    }
+    // A device cannot be asked, so it inherits the doubt of an agent that has left without a
+    // response.
+    return label->has_silent_leave && label->has_online;
 }
 
 // A short keepalive marks a host whose alarm is urgent.
@@ -141,8 +157,11 @@ static void count_neighbour(struct search *search, const struct alert_node *node
     const uint32_t count = find_labels(search, node, labels);
     for (uint32_t i = 0; i < count; i++) {
         labels[i]->heard_ns = MAX(labels[i]->heard_ns, node_heard_ns(node));
-        if (is_in_doubt(node)) {
-            labels[i]->has_doubt = true;
+        if (is_asked(node)) {
+            labels[i]->has_question = true;
+        }
+        if (node->state == ALERT_NODE_LEAVING) {
+            labels[i]->pending_ns = MAX(labels[i]->pending_ns, node->memory.absent_ns);
         }
         if (node->state == ALERT_NODE_ONLINE) {
             labels[i]->has_online = true;
@@ -212,7 +231,7 @@ static void decide(struct search *search, struct alert_node *node)
         count = 0;
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (has_doubt(labels[i])) {
+        if (has_doubt(labels[i], node, search->step->times)) {
             node->memory.waits = true;
         }
     }
