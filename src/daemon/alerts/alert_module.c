@@ -274,6 +274,7 @@ static int64_t step(struct receiver *to, const struct alert_times *times, struct
     const struct alert_names *names = &to->alerts->names;
     const char *self = actor_link_name(group->agent->link);
     update_news(to, times);
+    const bool is_first_by_name = names->blind_order.before_by_name < ALERT_BLIND_SENDERS;
     const struct alert_facts facts = {.times = *times,
                                       .ready_ns = notifier_ready_ns(&to->notifier),
                                       .acked_ns = actor_link_proven(group->agent->link),
@@ -288,6 +289,7 @@ static int64_t step(struct receiver *to, const struct alert_times *times, struct
                                       .station_agents = names->station_agents,
                                       .agents_before = blind_order_rank(&names->blind_order),
                                       .blind_delay_ns = blind_order_delay_ns(&names->blind_order),
+                                      .is_first_by_name = is_first_by_name,
                                       .missing = names->missing,
                                       .news = to->news};
     const struct alert_delivery before = to->sender.last;

@@ -14,10 +14,9 @@
 enum {
     // The time for a request and its response, and the precision of a receipt's age.
     RESPONSE_GAPS = 2,
-    ACK_POLLS = 8,     // how often in a gap a requester looks for the broker's acknowledgement
-    CONNECT_GAPS = 4,  // an agent that is merely connecting is not blind, however short the wait
-    BLIND_SENDERS = 2, // two plain members report blindness, since one may share the broker's host
-    GATHER_WAITS = 6,  // changes gather for at most so many `alert-wait`
+    ACK_POLLS = 8,       // how often in a gap a requester looks for the broker's acknowledgement
+    CONNECT_GAPS = 4,    // an agent that is merely connecting is not blind, however short the wait
+    GATHER_WAITS = 6,    // changes gather for at most so many `alert-wait`
     GATHER_MORE_S = 150, // with a keepalive of 120 s, a site's wills arrive within this time
     FLAP_INTERVALS = 5,  // the flap window, in `alert-interval`
     BUDGET = 10,         // the most messages in the budget (AL6)
@@ -548,13 +547,17 @@ static bool is_first_when_blind(const struct alert_facts *facts)
     if (facts->missing.has_stations) {
         return true;
     }
-    return facts->station_agents == 0 && facts->agents_before < BLIND_SENDERS;
+    return facts->station_agents == 0 && facts->agents_before < ALERT_BLIND_SENDERS;
 }
 
 static bool may_send_blind(const struct alert_sender *s, const struct alert_facts *facts)
 {
     if (facts->is_muted) {
         return false;
+    }
+    // The first agents may lack the receiver, and the last sender may have failed with the broker.
+    if (facts->station_agents == 0 && facts->is_first_by_name) {
+        return true;
     }
     return is_first_when_blind(facts) || s->last.is_own;
 }

@@ -10,6 +10,9 @@
 
 #define ALERT_NEVER INT64_MAX
 #define ALERT_LONG_AGO (INT64_MIN / 4)
+
+// Two plain members report blindness, since one may share the broker's host.
+enum { ALERT_BLIND_SENDERS = 2 };
 #define ALERT_AGE_MAX_NS (INT64_C(1) << 56) // two years; also the age of a message never sent
 
 // The present time, and the settings `gap`, `alert-wait`, `alert-interval` and `alert-repeat`.
@@ -90,6 +93,7 @@ struct alert_facts {
     // number of those that come before this agent (blind_order.h).
     uint32_t station_agents, agents_before;
     int64_t blind_delay_ns; // see blind_order_delay_ns()
+    bool is_first_by_name;  // this agent would be among the first if only the names counted
     struct alert_set missing;
     struct alert_news news; // the news since the delivery in `last` of struct alert_sender
 };
