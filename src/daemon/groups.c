@@ -211,8 +211,10 @@ static void state_leave_after(const struct agent *agent)
         waits[i] = (struct group_wait){group->name, MAX(group->leave_after_ns, 0) / NS_PER_MS};
     }
 
-    // A station without the setting gets the agents' value, whose default is not 0.
-    const bool lacks_value = settings->is_station && settings->groups[0].leave_after_ns < 0;
+    // A station without the setting gets the agents' value, whose default is not 0. So does a
+    // command, because it reads no file that could have the host's value.
+    const bool is_agent = !settings->is_station && settings->command == NULL;
+    const bool lacks_value = !is_agent && settings->groups[0].leave_after_ns < 0;
     char *json = lacks_value ? NULL : wait_field_write(waits, settings->group_count);
     link_set_wait(agent->link, json);
     free(json);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A node's own `leave-after`. tests/sim/test_topic.c has agents with unequal values under faults."""
 
+import math
 import secrets
 import signal
 
@@ -172,3 +173,62 @@ def own_leave_after_of_a_station(world: World) -> None:
     first.terminate()
     (leave,) = topic.expect("leave", "x", 100)
     check(leave["mono"] >= killed + 100, f"x has left after {leave['mono'] - killed:.0f} s")
+
+
+@case(seconds=150, timing=TOLERANT, long_lease=True)
+def flaky_host_without_a_broker_blames_nobody(world: World) -> None:
+    """On UDP, a break of the flaky host's link causes no leave on any host. A real death is prompt there too."""
+    lan = start_lan(world, "abc")
+    world.overlap_allowed = math.inf  # each side of the break takes turns
+    flaky = stored_agent(world, "a", "--never", "--leave-after=300")
+    others = [stored_agent(world, name, "--never") for name in "bc"]
+    await_waits(world, flaky, {"b": 0, "c": 0})
+    for other in others:
+        await_waits(world, other, {"a": 300})
+    world.await_all_tagged([flaky, *others])
+
+    def members() -> set[str]:
+        return {row["name"] for row in api.ask(flaky.socket, "/v1/groups/g")[1]["members"]}
+
+    lan.cut(1)
+    world.wait("the loss of the others", 60, lambda: not members() & {"b", "c"})
+    world.await_all_tagged([flaky, *others], now())
+    lan.heal()
+    world.wait("the return of the others", 60, lambda: members() >= {"b", "c"})
+    world.await_all_tagged([flaky, *others], now())
+    check(not world.events("leave"), [event.data for event in world.events("leave")])
+
+    killed = others[1].kill()
+    check(leave_of(world, flaky, "c", 30) < killed + 60, "the flaky host has waited for its own time")
+
+
+@case(seconds=60, timing=TOLERANT, long_lease=True)
+def command_gets_the_agents_leave_after(world: World) -> None:
+    """A command reads no file, so the observer's value counts for it."""
+    world.start_broker()
+    observer = stored_agent(world, "a", f"--leave-after={OWN}", "--never")
+    command = world.node("x", "--", "sleep", "1000")
+    world.await_event("join", 15, node=observer)
+    world.await_all_tagged([observer], now())
+    killed = command.kill()
+    check(leave_of(world, observer, "x", 2 * OWN) >= killed + OWN, "the leave of the command is early")
+
+
+@case(seconds=150, timing=TOLERANT, long_lease=True)
+def brokers_death_is_reported_if_only_flaky_hosts_have_the_hook(world: World) -> None:
+    """The last sender fails with the broker, and the two agents with the shortest value have no receiver."""
+    world.start_broker()
+    chat = Webhook(world)
+    options = "--alert-wait=5", f"--on=alert={chat.url}", f"--leave-after={OWN}"
+    sender = stored_agent(world, "a", *options)
+    await_names(world, lambda: chat.taken, [])
+    survivor = stored_agent(world, "b", *options)
+    for name in "cd":
+        stored_agent(world, name)
+    await_waits(world, survivor, {"a": OWN, "c": 0, "d": 0})
+    world.wait("the receipt", 60, (world.dir / "b/g+b.alerts").exists)
+    world.await_all_tagged([survivor], now())
+
+    world.broker.kill()
+    sender.kill()
+    world.wait("the alarm of b", OWN, lambda: any(body.get("blind") for body in list(chat.taken)))

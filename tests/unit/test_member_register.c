@@ -546,10 +546,21 @@ TEST(members_own_leave_after_replaces_the_setting_unless_that_is_a_promise,
 {
     facts->leave_after_ns = own_delays[_i].setting * NS_PER_MS;
     facts->is_leave_after_promised = own_delays[_i].is_promised;
+    facts->has_only_broker = true;
     settle();
     member_register_set_leave_after(&agent, entry_of("x"), own_delays[_i].announced);
-    see("x", NAME_LOST);
+    see("x", NAME_EXPIRED);
     ck_assert_int_eq(wait_for(&seen.emitted.count), own_delays[_i].delay);
+}
+
+TEST(longer_setting_counts_without_a_broker_unless_the_member_has_left_gracefully, .loops = 3)
+{
+    static const enum name_reason reasons[] = {NAME_LEFT, NAME_LOST, NAME_EXPIRED};
+    facts->leave_after_ns = LEAVE_AFTER * NS_PER_MS;
+    settle();
+    member_register_set_leave_after(&agent, entry_of("x"), GAP);
+    see("x", reasons[_i]);
+    ck_assert_int_eq(wait_for(&seen.emitted.count), reasons[_i] == NAME_LEFT ? GAP : LEAVE_AFTER);
 }
 
 TEST(own_leave_after_hides_a_restart_and_lengthens_the_grace_period)

@@ -69,6 +69,20 @@ static int64_t leave_delay_ns(const struct member_register *m, const struct regi
     return leave_after_ns;
 }
 
+// Rule R3: without a broker, an agent cannot tell a member's failure from a break of its own link.
+// Returns by how much its own, longer `leave-after` therefore extends a pending leave.
+static int64_t own_break_ns(const struct member_register *m, const struct register_entry *entry)
+{
+    if (m->facts.has_only_broker || entry->observed.reason == NAME_LEFT) {
+        return 0;
+    }
+    // Another agent has lost the member too.
+    if (has_left_by_row(entry)) {
+        return 0;
+    }
+    return MAX(m->facts.leave_after_ns - leave_after_of(m, &entry->row), 0);
+}
+
 // Rule R1: returns the time within which a living member reconnects and sends a message. The member
 // may have announced longer delays between its connection attempts than this agent has.
 static int64_t timeout_of(const struct member_register *m, const struct register_entry *entry)
@@ -136,7 +150,7 @@ static void review_leave_at_return(struct member_register *m, struct register_en
     }
     // Rule R3: a member that returns within `leave-after` has no event.
     const int64_t left_ns = observed->deadline_ns - leave_delay_ns(m, entry);
-    if (m->facts.now.ns - left_ns < leave_after_of(m, &entry->row)) {
+    if (m->facts.now.ns - left_ns < leave_after_of(m, &entry->row) + own_break_ns(m, entry)) {
         return;
     }
 
@@ -471,6 +485,9 @@ static int64_t review_pending_leave(struct member_register *m, struct register_e
     // Rules R1 and R3: the member may still return.
     if (deadline_ns > now_ns) {
         return deadline_ns;
+    }
+    if (now_ns - deadline_ns < own_break_ns(m, entry)) {
+        return deadline_ns + own_break_ns(m, entry);
     }
     // Rule R2: the broker still ran at the deadline, so its own stop has not caused the leave. This
     // always holds unless a broker is the group's only transport.
