@@ -4,6 +4,7 @@
 
 #include "base/util/hash.h"
 #include "daemon/register/store/register_text.h"
+#include "presence/stations/station_observation.h"
 
 #include <string.h>
 

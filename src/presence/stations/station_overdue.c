@@ -6,6 +6,7 @@
 #include "station_overdue.h"
 
 #include "base/util/time_units.h"
+#include "station_observation.h"
 
 #include <sys/param.h>
 

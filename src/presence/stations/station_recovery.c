@@ -8,6 +8,7 @@
 #include "station_parts.h"
 
 #include "base/util/time_units.h"
+#include "station_observation.h"
 
 #include <sys/param.h>
 

@@ -5,6 +5,7 @@
 #include "station_register.h"
 
 #include "base/util/time_units.h"
+#include "station_observation.h"
 #include "station_overdue.h"
 #include "station_sessions.h"
 
@@ -14,7 +15,6 @@ enum {
     QUIET_S = 2,         // the least time between two changes of a state topic that are no events
     REPLAY_MS = 1000,    // a bridge repeats the retained messages of one device within this time
     OLD_WILL_DELAYS = 5, // a device reconnects to a restarted broker within so many `leave-after`
-    EARLY_PARTS = 4,     // a station may wake early by 1/4 of its sleep
 };
 
 // --- Timeouts ------------------------------------------------------------------------------------
@@ -23,21 +23,6 @@ enum {
 static int64_t silence_ns(uint32_t for_s)
 {
     return (for_s != 0 ? for_s : STATION_FOR_DEFAULT_S) * NS_PER_S * 22 / 10;
-}
-
-int64_t station_reconnection_ns(const struct observation *observed)
-{
-    uint32_t for_s = observed->for_s != 0 ? observed->for_s : STATION_FOR_DEFAULT_S;
-    if (observed->state == NAME_ASLEEP) {
-        for_s = MIN(for_s, STATION_FOR_DEFAULT_S);
-    }
-    return for_s * NS_PER_S * 12 / 11;
-}
-
-// Whether a will or the station's own `gone` has arrived since its last report.
-static bool has_will(const struct observation *observed)
-{
-    return observed->reason != NAME_EXPIRED;
 }
 
 // Returns the deadline of a station that reports at `from_ns`.
@@ -78,11 +63,6 @@ static int64_t grace_ns(const struct station_register *s, const struct observati
         return MAX(connected_ns + station_leave_after_ns(s, observed), old_will_ns(s));
     }
     return MAX(expiry_ns(s, observed, connected_ns), unheard_sleep_ns(s, observed));
-}
-
-int64_t station_earliest_waking_ns(const struct observation *observed, int64_t wait_ns)
-{
-    return observed->deadline_ns - wait_ns - observed->for_s * NS_PER_S / EARLY_PARTS;
 }
 
 // Rule R7: a sleeping station that cannot have woken yet has sent nothing that this agent could
@@ -150,32 +130,6 @@ static void end_observation(struct observation *observed)
 }
 
 // --- Differences between the observation and the row ---------------------------------------------
-
-bool station_is_reporting(const struct register_entry *entry)
-{
-    const struct observation *observed = &entry->observed;
-    return observed->is_present && name_is_joined(observed->state) && !has_will(observed);
-}
-
-bool station_needs_event(const struct register_entry *entry)
-{
-    const struct observation *observed = &entry->observed;
-    const struct register_row *row = &entry->row;
-    if (entry->station.is_relisted && observed->state == NAME_OFFLINE) {
-        return true;
-    }
-    if (!name_is_joined(observed->state)) {
-        return row->is_doubted || (row->state != NAME_OFFLINE && row->state != NAME_FORGOTTEN);
-    }
-    // Retained telemetry starts a timeout, but is too weak for a join.
-    if (!name_is_joined(row->state)) {
-        return observed->seen_ms != 0 || name_is_joined(observed->reported_state);
-    }
-    // A row in doubt gets its event once the station has reported. A station that stays silent gets
-    // its leave instead, unless it has no timeout.
-    return row->is_doubted && !has_will(observed) &&
-           (observed->is_present || observed->deadline_ns == REGISTER_NEVER);
-}
 
 static bool needs_update(const struct register_entry *entry)
 {

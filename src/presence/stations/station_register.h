@@ -102,20 +102,8 @@ void station_register_note(struct station_register *stations, struct register_en
 // Notes that the station's tags have changed, so that its state topic must change too.
 void station_register_retag(struct station_register *stations, struct register_entry *entry);
 
-// Whether the station has reported since the last interruption, and no will has followed.
-bool station_is_reporting(const struct register_entry *entry);
-
 // Rule R20: whether several devices use the name.
 bool station_is_duplicate(const struct register_entry *entry, int64_t now_ns);
-
-// Returns the longest delay between a station's connection attempts, as in station_retry_max_ns().
-int64_t station_reconnection_ns(const struct observation *observed);
-
-// Returns the earliest end of a sleep that has its due time. `wait_ns` is the name's `leave-after`.
-int64_t station_earliest_waking_ns(const struct observation *observed, int64_t wait_ns);
-
-// Whether the observation is a join or leave that the row lacks.
-bool station_needs_event(const struct register_entry *entry);
 
 // Returns when the row must change to say what this agent observes, or REGISTER_NEVER.
 int64_t station_change_ns(const struct name_register *names, const struct register_entry *entry);

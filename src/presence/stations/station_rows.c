@@ -14,6 +14,7 @@
 
 #include "base/util/hash.h"
 #include "base/util/time_units.h"
+#include "station_observation.h"
 
 #include <sys/param.h>
 

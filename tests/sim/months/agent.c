@@ -2,6 +2,8 @@
 // An agent: what src/daemon/register does around the state machines.
 #include "site.h"
 
+#include "presence/stations/station_observation.h"
+
 #include <stdlib.h>
 #include <string.h>
 
