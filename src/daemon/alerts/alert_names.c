@@ -44,7 +44,7 @@ static bool grow(struct alert_names *names)
         }
         at->knowledge.reported = reported;
     }
-    struct alert_name *records = realloc(names->records, capacity * sizeof *records);
+    struct alert_name *records = reallocarray(names->records, capacity, sizeof *records);
     if (records == NULL) {
         return false;
     }

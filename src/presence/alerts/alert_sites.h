@@ -58,12 +58,12 @@ struct alert_node {
     bool is_muted;
     bool is_reported; // some receiver misses the name (AL12)
 
+    bool is_wanted; // each step sets this: a name behind this one wants it to be asked
+
     // The caller keeps this in the name's `site` (alert_news.h), and copies it in both directions.
     struct alert_site_memory memory;
 
-    // Each step sets these.
-    bool is_wanted;             // a name behind this one wants it to be asked
-    int64_t dependant_heard_ns; // when a name with this gateway was last heard
+    int64_t dependant_heard_ns; // each step sets this: the last message of a name behind this one
 };
 
 // Writes a hash of each of the node's labels, with `via`, and returns their number.

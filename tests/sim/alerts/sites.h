@@ -14,16 +14,16 @@ enum { CHANGES_MAX = 512 };
 
 struct site_node {
     // The tests set these.
-    int site;      // the value of the label `site`; 0: there is none
-    int via;       // the label
-    int uplink;    // the node that really carries the traffic
-    bool is_agent; // it responds to questions, and is otherwise silent; a device reports instead
+    int site;   // the value of the label `site`; 0: there is none
+    int via;    // the label
+    int uplink; // the node that really carries the traffic
     int keepalive, leave_after;
     int unpowered; // until when the node is off, and carries no traffic
     int stopped;   // until when only its program does not run
+    bool is_agent; // it responds to questions, and is otherwise silent; a device reports instead
 
-    enum alert_node_state state;
     bool is_reachable;
+    enum alert_node_state state;
     int will, leave, wake, reconnect; // when these are due; 0: they are not
     int began;                        // the will or the start of the sleep
     int heard[LAGS];                  // the last own message, as of each of the last seconds
