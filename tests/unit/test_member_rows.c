@@ -408,7 +408,7 @@ TEST(shorter_leave_after_of_another_row_shortens_the_wait)
     expect_leave_of_x(2 * TIMEOUT_GAPS - 3);
 }
 
-// An agent of release 0.14.0 has no such value.
+// An agent of an earlier release has no such value.
 TEST(rows_that_differ_only_in_leave_after_cause_no_messages)
 {
     start_pair(true, true);

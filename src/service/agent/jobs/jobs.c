@@ -137,7 +137,9 @@ static int64_t step(struct group_jobs *jobs, struct job_input input)
 
     const struct job_view view = view_of(jobs);
     const struct job_effects effects = job_watch_step(&jobs->watch, &view, &input);
-    jobs->is_unsaved |= effects.have_runs_changed;
+    if (effects.have_runs_changed) {
+        jobs->is_unsaved = true;
+    }
     if (!effects.has_loss) {
         return effects.deadline_ns;
     }
@@ -183,7 +185,9 @@ static void open_receivers(struct group_jobs *jobs)
 // Returns when to call again.
 static int64_t send_messages(struct group_jobs *jobs, int64_t now_ns)
 {
-    jobs->is_unsaved |= job_log_settle(&jobs->log, job_outbox_done(&jobs->outbox));
+    if (job_log_settle(&jobs->log, job_outbox_done(&jobs->outbox))) {
+        jobs->is_unsaved = true;
+    }
     const int64_t release_ns = job_log_release(&jobs->log, &jobs->policy, now_ns);
     if (!job_log_is_pending(&jobs->log)) {
         return INT64_MAX;
@@ -304,7 +308,9 @@ void jobs_report(struct agent_group *group, const struct job_message *message)
         input.type = JOB_INPUT_SKIPPED;
         break;
     case JOB_STATE_SUCCEEDED:
-        jobs->is_unsaved |= job_log_succeed(&jobs->log, &message->name);
+        if (job_log_succeed(&jobs->log, &message->name)) {
+            jobs->is_unsaved = true;
+        }
         break;
     case JOB_STATE_STOPPED:
         loss.outcome = JOB_STOPPED;
