@@ -22,7 +22,10 @@ static void step(struct voting *voting, struct input input)
 static void collect_traffic(struct voting *voting)
 {
     const struct actor_transport_info *info = actor_transport_describe(voting->settings.url.scheme);
-    traffic_collect(voting->link, &voting->witness, info->plain->count_witness_bytes);
+    // A transport need not count its bytes.
+    if (info->plain != NULL) {
+        traffic_collect(voting->link, &voting->witness, info->plain->count_witness_bytes);
+    }
 }
 
 static void on_up(void *host)
