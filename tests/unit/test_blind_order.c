@@ -14,10 +14,13 @@ static const struct {
 } groups[] = {
     {{20, 20, 20, 20}, {0, 1, 2, 3}, {0, 0, 0, 0}},
     {{600, 0, 20, 0}, {3, 0, 2, 1}, {600, 0, 20, 0}},
-    {{600, 600, NONE, 0}, {0, 1, 2, 3}, {600, 600, 0, 0}},
+    {{600, 600, NONE, 0}, {1, 2, 0, 0}, {600, 600, 0, 0}},
+    {{600, NONE, 0, 0}, {2, 0, 0, 1}, {600, 0, 0, 0}},
+    {{NONE, NONE, 20, 20}, {0, 0, 2, 3}, {0, 0, 0, 0}},
 };
 
-TEST(shorter_value_comes_first_unless_an_agent_has_none, .loops = sizeof groups / sizeof *groups)
+TEST(shorter_value_comes_first_and_an_agent_without_one_goes_by_its_name,
+     .loops = sizeof groups / sizeof *groups)
 {
     const int64_t *values = groups[_i].values;
     for (int self = 0; self < AGENTS; self++) {

@@ -12,8 +12,9 @@
 struct blind_order {
     int64_t leave_after_ns; // this agent's own
     uint32_t before_by_name, before_by_value;
-    bool has_shorter; // some agent has a shorter `leave-after`
-    bool has_unknown; // some agent has announced none
+    uint32_t unknown_before; // agents with a lower name that have announced no value
+    bool has_shorter;        // some agent has a shorter `leave-after`
+    bool has_overtaken;      // some agent with a lower name has a longer one
 };
 
 // `leave_after_ns` is -1 if the agent has announced none.
@@ -24,24 +25,32 @@ static inline void blind_order_add(struct blind_order *order, bool has_lower_nam
         order->before_by_name++;
     }
 
-    if (leave_after_ns < 0) {
-        order->has_unknown = true;
-    } else if (leave_after_ns < order->leave_after_ns) {
+    if (leave_after_ns >= 0 && leave_after_ns < order->leave_after_ns) {
         order->has_shorter = true;
         order->before_by_value++;
-    } else if (leave_after_ns == order->leave_after_ns && has_lower_name) {
+        return;
+    }
+    if (!has_lower_name) {
+        return;
+    }
+
+    if (leave_after_ns < 0) {
+        order->unknown_before++;
+    } else if (leave_after_ns == order->leave_after_ns) {
         order->before_by_value++;
+    } else {
+        order->has_overtaken = true;
     }
 }
 
 // Returns the number of agents before this one.
 static inline uint32_t blind_order_rank(const struct blind_order *order)
 {
-    // An agent without a value goes by names. With two orders, nobody might be among the first.
-    if (order->has_unknown) {
-        return order->before_by_name;
+    // An agent without a value may go by names, and so rely on one that this agent has overtaken.
+    if (order->has_overtaken) {
+        return order->before_by_value;
     }
-    return order->before_by_value;
+    return order->before_by_value + order->unknown_before;
 }
 
 // Returns for how long this agent takes its blindness for a break of its own link, unless it is
