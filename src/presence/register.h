@@ -164,6 +164,7 @@ struct observation {
     // Rule T1: if the member is silent after this agent's next or last stop, it may have begun a
     // sleep during that stop. A crash of this agent loses the flag.
     bool may_sleep;
+    bool is_sleep_presumed; // no agent is known to have witnessed the member's sleep (rule T1)
 };
 
 // Pending work: what an agent has yet to do about a name.

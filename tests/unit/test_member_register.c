@@ -1045,6 +1045,14 @@ TEST(restart_does_not_prolong_a_presumed_sleep)
     ck_assert(wait > AWAY - TIMEOUT - GAP && wait <= AWAY - TIMEOUT + GAP);
 }
 
+TEST(presumed_sleep_that_has_ended_unseen_does_not_count_again)
+{
+    presume_sleep();
+    restart(true, DOWNTIME);
+    ck_assert_int_le(wait_for(&seen.emitted.count), TIMEOUT + 1);
+    ck_assert_str_eq(seen.emitted.text, "-x:expired ");
+}
+
 TEST(presumed_sleep_yields_to_the_unconfirmed_leave_of_a_witness)
 {
     presume_sleep();

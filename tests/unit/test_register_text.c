@@ -35,7 +35,7 @@ static const struct rewriting rows[] = {
     {ROW(0, "'away':[7,'lost',8,1,0,0,0,'']"), NULL},
     {ROW(0, "'away':[1,'new',0,0],'before':[7,'lost',8,1,9,10,11,''],'earlier':2"), NULL},
     {ROW(0, "'age':1,'seen':0"), NULL},
-    {ROW(0, "'sleeps':604800,'seen':1,'sleepy':1"), NULL},
+    {ROW(0, "'sleeps':604800,'seen':1,'sleepy':1,'presumed':1"), NULL},
     {ROW(0, "'seen':1,'state':'asleep','word':'online','reason':'new','for':0,'slept':1,"
             "'session':2,'source':3,'graces':1,'at':4,'left':5,'silent':6"),
      NULL},

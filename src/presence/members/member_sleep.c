@@ -38,6 +38,13 @@ static void wait_for_waking(const struct member_register *m, struct register_ent
     entry->observed.deadline_ns = MAX(deadline_ns, entry->member.grace_ns);
 }
 
+// Whether the sleep's time was over, by the wall clock, when the last interruption ended.
+static bool has_ended_unseen(const struct member_register *m, const struct observation *observed)
+{
+    const int64_t resumed_ms = m->facts.now.ms - (m->facts.now.ns - m->resumed_ns) / NS_PER_MS;
+    return observed->seen_ms + observed->for_s * MS_PER_S <= resumed_ms;
+}
+
 void member_sleep_review(const struct member_register *m, struct register_entry *entry)
 {
     struct observation *observed = &entry->observed;
@@ -48,6 +55,12 @@ void member_sleep_review(const struct member_register *m, struct register_entry 
     // Another agent has seen the member leave since, so the sleep must not hide that.
     if (observed->state == NAME_ASLEEP && entry->row.state == NAME_OFFLINE &&
         entry->row.seen_ms >= observed->seen_ms) {
+        observed->deadline_ns = MIN(observed->deadline_ns, entry->member.grace_ns);
+        return;
+    }
+    // Rule T1: a presumed sleep counts once, or an agent that runs only by day would report a death
+    // days late.
+    if (observed->is_sleep_presumed && has_ended_unseen(m, observed)) {
         observed->deadline_ns = MIN(observed->deadline_ns, entry->member.grace_ns);
         return;
     }
@@ -88,6 +101,7 @@ bool member_sleep_presume(struct member_register *m, struct register_entry *entr
     const int64_t for_ms = now.ms - observed->seen_ms + (end_ns - now.ns) / NS_PER_MS;
     observed->for_s = (uint32_t)MIN(for_ms / MS_PER_S, STATION_FOR_MAX_S);
     observed->state = NAME_ASLEEP;
+    observed->is_sleep_presumed = true;
     observed->deadline_ns = end_ns + m->facts.timeout_ns + leave_after_of(m, &entry->row);
     m->is_list_outdated = true;
     return true;
@@ -117,6 +131,7 @@ bool member_sleep_learn(struct member_register *m, struct register_entry *entry,
     observed->state = NAME_ASLEEP;
     observed->seen_ms = other->seen_ms;
     observed->for_s = other->for_s;
+    observed->is_sleep_presumed = false;
     wait_for_waking(m, entry);
     m->is_list_outdated = true;
     return true;

@@ -86,6 +86,7 @@ static void add_timeout(struct extras *extras, const struct register_row *row,
     add_number(extras, "source", observed->source, 0);
     add_number(extras, "graces", observed->missed_timeouts, 0);
     add_number(extras, "sleepy", observed->may_sleep, 0);
+    add_number(extras, "presumed", observed->is_sleep_presumed, 0);
     add_number(extras, "at", timeout->heard_ms, 0);
     add_number(extras, "left", timeout->left_ms, 0);
     add_number(extras, "silent", timeout->silent_ms, 0);
@@ -114,6 +115,7 @@ static struct shared_timeout get_timeout(const json_t *extras, const struct regi
     observed->missed_timeouts =
         (uint8_t)get_number(extras, "graces", REGISTER_MISSED_TIMEOUTS_MAX, 0);
     observed->may_sleep = get_number(extras, "sleepy", 1, 0) != 0;
+    observed->is_sleep_presumed = get_number(extras, "presumed", 1, 0) != 0;
     timeout.heard_ms = get_number(extras, "at", REGISTER_TIME_MAX_MS, 0);
     timeout.left_ms = get_number(extras, "left", SHARED_TIMEOUT_MAX_MS, 0);
     timeout.silent_ms = get_number(extras, "silent", SHARED_TIMEOUT_MAX_MS, 0);
