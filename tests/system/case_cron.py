@@ -141,7 +141,20 @@ def standby_does_not_wait_beside_a_leader_with_the_job(world: World) -> None:
     world.start_broker()
     leader, standby = start_pair(world, *COMPETES)
     Run(world, leader).expect(RAN)
+    # The leader's next heartbeat shows its job, and the standby has read that before a later beacon.
+    renewal = world.await_event("steady", 15, after=now(), node=leader)
+    world.await_event(("ping", "tag"), 15, after=renewal.mono, node=standby)
     Run(world, standby).expect(STANDBY)
+
+
+@case(seconds=150, timing=DEFAULTS)
+def wait_ends_when_the_leaders_first_run_becomes_known(world: World) -> None:
+    """The leader announces its job within a gap, and a waiting standby looks once a second."""
+    world.start_broker()
+    leader, standby = start_pair(world, *COMPETES)
+    Run(world, leader).expect(RAN)
+    Run(world, standby).expect(STANDBY, world.timing.gap + 1)
+    check(not world.events("unsteady"), "the leader has given way")
 
 
 @case(seconds=150, timing=DEFAULTS)
@@ -202,7 +215,8 @@ def containers_on_one_agent_both_run(world: World) -> None:
         for entry in os.listdir("/"):
             if entry != "host":
                 (root / entry).symlink_to(f"host/{entry}")
-        enter = ["sh", "-c", 'mount --rbind / "$0/host" && exec chroot "$0" "$@"', str(root), "env", "-C", str(world.dir)]
+        script = 'mount --rbind / "$0/host" && exec chroot "$0" "$@"'
+        enter = ["sh", "-c", script, str(root), "env", "-C", str(world.dir)]
         words = ["-s", "./agent.sock", "run", "--no-wait", "sh", "-c", "echo >>log; exec sleep 600"]
         run = subprocess.Popen([*with_mounts(), *enter, ACTORCTL, *words], stdin=subprocess.DEVNULL)
         world.stack.callback(run.wait)
