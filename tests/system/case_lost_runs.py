@@ -15,6 +15,7 @@ from case_manual_operator import await_leader as await_leading_host
 from cases import case
 from clock import check, now, wait_until
 from ctl import ACTORCTL, Runner, ask, ctl
+from follow_program import start_observer
 from processes import Node
 from service_group import await_leader
 from station_reports import await_cause
@@ -203,6 +204,23 @@ def skipped_turn_is_no_missed_run(world: World) -> None:
     expect_only(world, phone)
 
 
+@case(seconds=60, timing=DEFAULTS)
+def programs_get_no_notice_of_a_missed_run(world: World) -> None:
+    """A program's callback `told` gets the application's message, but not the standbys' notice to each other."""
+    phone = Webhook(world)
+    leader, standby = start(world, phone, "ab", "--lease=10")
+    program = start_observer(world, "program", "minimal", "told")
+    world.await_word(program, f"join {standby.name}")
+    world.wait("the leader's heartbeat", 5, partial(follows, world, standby, leader))
+
+    leader.kill()
+    check(run(standby, "true") == STANDBY, "the standby has run the job")
+    world.wait("the message", QUIET, lambda: messages(phone))
+    check(ctl(standby, "tell", '"hello"').returncode == 0, "the message is refused")
+    world.await_word(program, "told .*hello")
+    check(not [line for line in program.log if "missed" in line], program.log)
+
+
 @case(seconds=150, timing=DEFAULTS)
 def period_in_a_leaders_death_alarms_once(world: World) -> None:
     """Several standbys send one message. A heartbeat after their exit, or a graceful stop, prevents it."""
@@ -223,7 +241,9 @@ def period_in_a_leaders_death_alarms_once(world: World) -> None:
         return leader
 
     def die_after_a_heartbeat(leader: Node) -> None:
-        wait_until(now() + 10)  # a lease, which a living leader has renewed by then (rule L3)
+        # The first renewal may stem from a heartbeat that was sent before the runs.
+        renewal = world.await_event("steady", 10, after=now(), node=leader)
+        world.await_event("steady", 10, after=renewal.mono, node=leader)
         leader.kill()
 
     skip_and_replace(id, Node.terminate)

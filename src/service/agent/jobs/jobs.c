@@ -21,8 +21,9 @@
 #define REWRITE_NS (10 * NS_PER_S)  // until a failed write is repeated
 #define WRITE_POLL_NS NS_PER_S      // for the outcome of a write
 
-// The program's name follows. The other standbys then keep quiet.
-static const char missed_prefix[] = "missed:";
+// The job's name follows, and the other standbys then keep quiet. The library passes a `tell` that
+// begins with `about?` to no program (rule S7).
+static const char missed_prefix[] = "about?missed:";
 
 // Outlasts the membership while it has a run or a message, because leaving a group stops its runs.
 struct group_jobs {
