@@ -29,7 +29,7 @@ static bool covers(const struct job_entry *entry, const struct job_loss *loss,
     if (!entry->is_open || !job_name_equal(&entry->loss.name, &loss->name)) {
         return false;
     }
-    // Nobody has read of the earlier failure.
+    // The earlier failure sent no message, because the group had no receiver then.
     if (entry->delivery == JOB_UNSENT && policy->has_receiver) {
         return false;
     }
