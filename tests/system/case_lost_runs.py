@@ -241,9 +241,8 @@ def period_in_a_leaders_death_alarms_once(world: World) -> None:
         return leader
 
     def die_after_a_heartbeat(leader: Node) -> None:
-        # The first renewal may stem from a heartbeat that was sent before the runs.
-        renewal = world.await_event("steady", 10, after=now(), node=leader)
-        world.await_event("steady", 10, after=renewal.mono, node=leader)
+        # A renewal within a gap may stem from a heartbeat that was sent before the runs.
+        world.await_event("steady", 10, after=now() + world.timing.gap, node=leader)
         leader.kill()
 
     skip_and_replace(id, Node.terminate)
