@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Finds the compiler and the libraries; what is wanted and missing ends it with a plain sentence.
 AC_PREREQ([2.71])
-AC_INIT([asyncactor], [0.14.0])
+AC_INIT([asyncactor], [0.15.0])
 AC_CONFIG_SRCDIR([include/asyncactor/actor.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([build-aux])
