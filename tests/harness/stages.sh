@@ -27,7 +27,8 @@ list_stages() {
     done
 }
 
-# select_stages [TIER|STAGE]...: sets `selected` to the stages that must run.
+# select_stages [TIER|STAGE]...: sets `selected` to the stages that must run. Beside other words, `release` only
+# makes those stages resume.
 select_stages() {
     local word name named=" " tiers=" " resumes=
     selected=()
@@ -35,7 +36,7 @@ select_stages() {
         case $word in
             --list) list_stages && exit ;;
             all) tiers+="quick ci all " ;;
-            release) tiers+="quick ci all release " resumes=yes ;;
+            release) resumes=yes ;;
             long) tiers+="release long " ;;
             quick | ci) tiers+="$word " ;;
             *)
@@ -47,6 +48,7 @@ select_stages() {
                 ;;
         esac
     done
+    [ "$*" != release ] || tiers=" quick ci all release "
     for name in "${stage_names[@]}"; do
         [[ $named != *" $name "* && $tiers != *" ${tier_of[$name]} "* ]] || selected+=("$name")
     done
