@@ -22,6 +22,8 @@ import case_programs
 import case_units
 import manual
 import unit_files
+from case_lost_runs import await_role
+from case_lost_runs import run as run_cron_line
 from case_stored_files import MEMBERS, PEER_IP, PEER_NAME, start_unicast, store_records
 from case_stored_formats import formats_in, sampled_formats
 from case_stored_journal import store_journal
@@ -32,7 +34,8 @@ from ctl import ask, ctl, start_agent
 from processes import ACTORD, free_port
 from release import HERE, LAST, LIBRARY, LINK_FLAGS, SOURCE, Release, compile_c, execute, fields, outcome
 from stored_cluster import administer, await_ready, start_member
-from world import TURN, World, side_by_side
+from subscriber import stored_agent
+from world import TOLERANT, TURN, World, side_by_side
 
 T = TypeVar("T")
 
@@ -296,6 +299,21 @@ def store_agent_files(world: World, folder: pathlib.Path) -> None:
     (folder / "gw-01.trace").write_text("".join(line for line in done.stdout.splitlines(True) if line[0].isdigit()))
 
 
+def store_lost_runs(world: World, folder: pathlib.Path) -> None:
+    """A cron line that has failed twice, and the history that the release lists for it."""
+    world.timing = TOLERANT
+    world.start_broker()
+    agent = stored_agent(world, "a")
+    await_role(world, agent)
+    for _ in range(2):
+        check(run_cron_line(agent, "exit 3") == 3, "the status is not the command's")
+    (folder / "jobs.json").write_text(json.dumps(ask(agent, "history")) + "\n")
+    agent.terminate()
+    agent.wait(10)
+    for path in world.dir.glob("a/*.jobs"):
+        shutil.copy(path, folder)
+
+
 # Several samples contain a journal or a register. The first of them is kept if that format is new.
 SAMPLES: tuple[Callable[[World, pathlib.Path], None], ...] = (
     store_cluster,
@@ -306,6 +324,7 @@ SAMPLES: tuple[Callable[[World, pathlib.Path], None], ...] = (
     lambda world, folder: store_registers(world, folder / "registers"),
     lambda world, folder: store_failed_start(world, folder / "failed-start"),
     store_mutes,
+    store_lost_runs,
 )
 
 
