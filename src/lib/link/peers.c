@@ -721,6 +721,48 @@ void peers_replay_presence(struct peers *peers, const char *group)
     }
 }
 
+// Returns the closing quote of a string in valid JSON, or the end of the text.
+static const char *end_of_string(const char *at)
+{
+    while (*at != '"' && *at != '\0') {
+        at += *at == '\\' ? 2 : 1;
+    }
+    return at;
+}
+
+// Whether a node's announcement lists the group as this library writes it. That avoids parsing
+// every announcement of a large group, but misses a name that JSON escapes.
+static bool plainly_lists_group(const json_t *known, const char *group)
+{
+    const char *text = json_string_value(json_object_get(known, TEXT_KEY));
+    const char *key = text != NULL ? strstr(text, "\"groups\":[") : NULL;
+    if (key == NULL || strchr(group, '\\') != NULL) {
+        return false;
+    }
+
+    const size_t length = strlen(group);
+    const char *separator = strchr(key, '[');
+    while ((*separator == '[' || *separator == ',') && separator[1] == '"') {
+        const char *name = separator + 2, *end = end_of_string(name);
+        if ((size_t)(end - name) == length && memcmp(name, group, length) == 0) {
+            return true;
+        }
+        separator = *end == '"' ? end + 1 : end;
+    }
+    return false;
+}
+
+static bool entry_lists_group(const json_t *known, const char *group)
+{
+    if (plainly_lists_group(known, group)) {
+        return true;
+    }
+    json_t *about = about_of(known);
+    bool is_listed = lists_group(about, group);
+    json_decref(about);
+    return is_listed;
+}
+
 void peers_list(const struct peers *peers, const char *group, actor_member_fn *tell, void *context)
 {
     const char *name;
@@ -731,11 +773,9 @@ void peers_list(const struct peers *peers, const char *group, actor_member_fn *t
     json_object_foreach(peers->known, name, known)
     {
         json_int_t link = json_integer_value(json_object_get(known, LINK_KEY));
-        json_t *about = about_of(known);
-        if (link == (json_int_t)peers->downs && lists_group(about, group)) {
+        if (link == (json_int_t)peers->downs && entry_lists_group(known, group)) {
             tell(context, name, 0);
         }
-        json_decref(about);
     }
 }
 
@@ -745,38 +785,24 @@ bool peers_has_record(const struct peers *peers, const char *node)
     return link != NULL && json_integer_value(link) == (json_int_t)peers->downs;
 }
 
-// Whether a node's announcement lists the group. Uses a substring search, to avoid parsing every
-// announcement of a large group, and therefore misses a group name that JSON escapes.
-static bool may_list_group(const json_t *known, const char *quoted_group)
-{
-    const char *text = json_string_value(json_object_get(known, TEXT_KEY));
-    const char *key = text != NULL ? strstr(text, "\"groups\":[") : NULL;
-    const char *list = key != NULL ? strchr(key, '[') : "";
-    return memmem(list, strcspn(list, "]"), quoted_group, strlen(quoted_group)) != NULL;
-}
-
 uint32_t peers_count(const struct peers *peers, const char *group)
 {
-    char quoted[NAME_MAX_BYTES + 3];
     const char *name;
     json_t *known;
     uint32_t count = 0;
-    snprintf(quoted, sizeof quoted, "\"%s\"", group);
     json_object_foreach(peers->ignores_presence ? NULL : peers->known, name, known)
     {
         json_int_t link = json_integer_value(json_object_get(known, LINK_KEY));
-        count += link == (json_int_t)peers->downs && may_list_group(known, quoted);
+        count += link == (json_int_t)peers->downs && plainly_lists_group(known, group);
     }
     return count;
 }
 
 bool peers_has_foreign_record(const struct peers *peers, const char *node, const char *group)
 {
-    char quoted[NAME_MAX_BYTES + 3];
-    snprintf(quoted, sizeof quoted, "\"%s\"", group);
     const json_t *known = json_object_get(peers->known, node);
     // The first test only saves the parsing, which would be needed for each heartbeat.
-    return !may_list_group(known, quoted) && !shares_group(peers, known);
+    return !plainly_lists_group(known, group) && !shares_group(peers, known);
 }
 
 // Returns the group's entry of an array in the order of `groups`, or 0.
